@@ -1,3 +1,4 @@
+import { createCipheriv } from 'node:crypto'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type ConsumerRecord, Kafka, json as plainJson, string, topic } from '@ottla/client'
@@ -344,6 +345,30 @@ describe('per-person keys', () => {
     expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: SECRET.toUpperCase() })
     await client.call('DELETE', `/person-keys/v1/persons/${personOf('eve')}`)
     expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: null })
+  })
+
+  it('from earlier builds, which the DEK wraps directly, stay usable', async () => {
+    const key = Buffer.alloc(32, 7)
+    const raw = record(tagged('bytes'))
+    await declare('legacy', raw, rules(encryption()))
+    const encryptedKeyMaterial = (await write(kafka, 'legacy', raw, { email: key })).subarray(-60).toString('base64')
+    const serde = record({ name: 'id', type: 'string', default: '' }, tagged(['bytes', 'null']))
+    await declare('legacy', serde, rules(rule))
+    const value = { id: 'old', email: Buffer.from('x') }
+    const head = (await write(connect(), 'legacy', serde, value)).subarray(0, -29)
+    const { keys } = await client.call<{ keys: [{ kekName: string; subject: string; keyId: string }] }>(
+      'GET',
+      `/person-keys/v1/persons/${personOf('old')}`,
+    )
+    const [{ keyId, ...name }] = keys
+    await kafka.producer().send('_ottla_person_keys', {
+      key: JSON.stringify({ person: personOf('old'), ...name }),
+      value: JSON.stringify({ keyId, encryptedKeyMaterial }),
+    })
+    const nonce = Buffer.alloc(12)
+    const cipher = createCipheriv('aes-256-gcm', key, nonce)
+    const bytes = Buffer.concat([head, nonce, cipher.update(value.email), cipher.final(), cipher.getAuthTag()])
+    expect(await read(connect(), 'legacy', serde, bytes)).toEqual(value)
   })
 
   it('leave their topic after an erasure, also if nothing else is written', async () => {

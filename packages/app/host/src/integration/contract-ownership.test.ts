@@ -4,8 +4,11 @@ import { converterOf } from '@ottla/connect'
 import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
 import {
+  type DecodeOptions,
   decodeValue,
+  Masks,
   namedSchema,
+  personOf,
   prefix,
   RecordDecoder,
   RegistryClient,
@@ -227,7 +230,7 @@ it('only the owner creates and rotates data keys', async () => {
 })
 
 it('a data key decrypts nothing under another subject', async () => {
-  const { register, registry, write, read, connect } = await start()
+  const { register, registry, write, connect } = await start()
   const body = { ...ORDER, ...tagged('email'), ...rules(HIDE) }
   await register('admin', body)
   await register('eve', body, 'scratch-value')
@@ -244,10 +247,18 @@ it('a data key decrypts nothing under another subject', async () => {
   const sealed = Buffer.alloc(60, 'key').toString('base64')
   await registry('admin').call('POST', `${DEKS}/payouts-value`, { encryptedKeyMaterial: btoa(`vault:v1:${sealed}`) })
   expect(await plant(btoa(`vault:v01:${sealed}\r\n`))).toBe(422)
-  // Once the registry has forgotten the key, only the binding inside it remains.
   for (const query of ['', '?permanent=true']) await registry('admin').call('DELETE', `${DEKS}/orders-value${query}`)
-  expect(await plant(stolen)).toBe(200)
-  await expect(read(connect('admin'), bytes, 'scratch')).rejects.toThrow('created for another subject')
+  expect(await plant(stolen), 'after its permanent deletion').toBe(422)
+  await registry('admin').call('POST', `${DEKS}/orders-value`, { encryptedKeyMaterial: stolen })
+
+  // In another registry with the same KEK, only the binding inside the key remains.
+  const other = await start()
+  await other.register('eve', body, 'scratch-value')
+  await other
+    .registry('admin')
+    .call('POST', '/dek-registry/v1/keks', { name: 'main', kmsType: 'local-kms', kmsKeyId: 'id' })
+  await other.registry('eve').call('POST', `${DEKS}/scratch-value`, { encryptedKeyMaterial: stolen })
+  await expect(other.read(other.connect('admin'), bytes, 'scratch')).rejects.toThrow('created for another subject')
 })
 
 it("clients execute only their topic's rules, and write dead letters only where their settings allow", async () => {
@@ -322,4 +333,85 @@ it('whatever only a record names makes it a bad record, but a wrong login drops 
   await decodeNext()
   await register('eve', record('first', 'second'))
   expect(await decodeNext(), 'an id that was refused before its registration').toMatchObject({ kind: 'decoded' })
+})
+
+it('the owner of another topic cannot mask a schema by adopting it, but copies stay masked', async () => {
+  const { register, registry } = await start()
+  const id = await register('alice', ORDER)
+  const isMasked = async (...topics: string[]): Promise<boolean> =>
+    (await new Masks(registry('admin'), () => 0).of({ topics, part: 'value', schema: { id } })).isNeeded
+  expect(await isMasked('orders')).toBe(false)
+  await register('eve', ORDER, 'scratch-value')
+  await register('eve', { ...ORDER, ...tagged('email') }, 'scratch-value')
+  await register('admin', ORDER, 'payouts-value')
+  expect(await isMasked('orders')).toBe(false)
+  expect(await isMasked('dead', 'orders')).toBe(false)
+  for (const name of ['scratch', 'dead', 'payouts']) expect(await isMasked(name), name).toBe(true)
+  await register('admin', ORDER, 'Order')
+  await register('admin', { ...ORDER, ...tagged('email') }, 'Order')
+  expect(await isMasked('orders'), "a tag of the registry's owner").toBe(true)
+})
+
+it.each(['Order', 'orders-Order'])(
+  'services execute the rules of the subject %s, but do not use its keys',
+  async (subject) => {
+    const { register, registry, connect, allow } = await start()
+    const decode = (bytes: Buffer, options: Partial<DecodeOptions<unknown>> = {}, user = 'admin') =>
+      new RecordDecoder(registry(user), { monotonic: () => 0 }).decode(namedSchema(bytes, null)!, {
+        topic: 'orders',
+        part: 'value',
+        read: decodeValue,
+        ...options,
+      })
+    const upper = rules({ name: 'upper', mode: 'READ', type: 'CEL_FIELD', expr: 'value.upperAscii()' })
+    const id = await register('admin', { ...ORDER, ...upper }, subject)
+    for (const keepsCiphertext of [true, false])
+      expect(await decode(framed(id), { keepsCiphertext })).toMatchObject({ value: { id: 'A', email: 'B' } })
+
+    await allow('alice', 'scratch', 'read')
+    for (const title of ['scratch-value', ':.:scratch-value', 'Order', '..']) {
+      const body = { schemaType: 'JSON', schema: JSON.stringify({ title }), ...upper }
+      const bytes = Buffer.concat([
+        prefix({ id: await register('eve', body, 'scratch-value') }, null),
+        Buffer.from('{}'),
+      ])
+      for (const user of ['admin', 'alice'])
+        expect(await decode(bytes, {}, user), title).toMatchObject({ error: { code: 'FOREIGN_SCHEMA' } })
+    }
+
+    await register('admin', { ...ORDER, ...tagged('email'), ...rules(HIDE) }, subject)
+    const context = { topic: 'orders', part: 'value', registry: connect('admin').engine.options.registry } as const
+    const encrypted = await avro(ORDER.schema, { subject }).serialize(ADA, context)
+    expect(await decode(encrypted, { keepsCiphertext: true })).toMatchObject({ value: { id: 'ada' } })
+    expect(await decode(encrypted)).toHaveProperty('error.message', expect.stringContaining(`keys of ${subject}`))
+    expect(await decode(encrypted, { topic: 'scratch' })).toMatchObject({ error: { code: 'FOREIGN_SCHEMA' } })
+  },
+)
+
+it("a saved copy of a person's wrapped key does not undo an erasure", async () => {
+  const { register, registry, connect, read } = await start()
+  const order = record('id', { name: 'email', type: ['bytes', 'null'], ...PII })
+  const params = { ...KEK, 'encrypt.person.field': 'id' }
+  await register('admin', { ...order, ...rules({ ...HIDE, type: 'ENCRYPT_PERSON', params }) })
+  const context = { topic: 'orders', part: 'value', registry: connect('admin').engine.options.registry } as const
+  const bytes = await avro(order.schema).serialize({ id: 'ada', email: Buffer.from(SECRET) }, context)
+  const keyOf = (person: string, method: string, body?: object) =>
+    registry('eve').call<{ keyId: string; encryptedKeyMaterial: string }>(
+      method,
+      `/person-keys/v1/keks/main/subjects/orders-value/persons/${personOf(person)}`,
+      body,
+    )
+  const saved = await keyOf('ada', 'GET')
+  const copiedBefore = await keyOf('nobody', 'POST', saved)
+  await registry('admin').call('DELETE', `/person-keys/v1/persons/${personOf('ada')}`)
+  for (const { keyId } of [copiedBefore, await keyOf('ada', 'POST', saved)]) {
+    const forged = Buffer.from(bytes.toString('hex').replace(saved.keyId, keyId), 'hex')
+    await expect(read(connect('admin'), forged)).rejects.toThrow('is not a ciphertext')
+  }
+  const id = await register('admin', { ...record({ name: 'email', type: 'bytes', ...PII }), ...rules(HIDE) })
+  const wrapped = Buffer.from(saved.encryptedKeyMaterial, 'base64')
+  const asField = Buffer.concat([prefix({ id }, null), Buffer.of(2 * wrapped.length), wrapped])
+  await expect(read(connect('admin'), asField), 'the key as a field').rejects.toThrow('is not a ciphertext')
+  const unbound = { encryptedKeyMaterial: Buffer.alloc(60).toString('base64') }
+  expect(await statusOf(keyOf('ben', 'POST', unbound))).toBe(422)
 })

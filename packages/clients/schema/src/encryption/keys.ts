@@ -8,7 +8,15 @@ import { whenReady } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
 import { decrypt, encrypt, extractKey, newKeyMaterial } from './cipher.ts'
-import { type Environment, environment, type KeyClock, machineClock, randomBytes, warn } from './environment.ts'
+import {
+  type Environment,
+  environment,
+  hkdfSync,
+  type KeyClock,
+  machineClock,
+  randomBytes,
+  warn,
+} from './environment.ts'
 import { KeyCache, MissingKeyError } from './key-cache.ts'
 import { createKms, type Kms } from './kms.ts'
 import { PERSON_KEY_MS } from './person.ts'
@@ -17,6 +25,9 @@ import type { Settings } from './settings.ts'
 const DAY_MS = 86_400_000
 /** The minimum lifetime of a DEK, because clock skew can make a new key appear expired. */
 const MIN_DEK_TTL_MS = 3_600_000
+const PERSON_KEY_BYTES = 32
+/** By its length, the registry tells a wrapped seed from the plain keys that earlier builds have wrapped. */
+const PERSON_SEED_BYTES = 33
 
 interface StoredKek {
   readonly kmsType: string
@@ -127,7 +138,7 @@ export class Keys {
     const load = async (): Promise<PersonKey | null> => {
       let stored = await this.#client.call<StoredPersonKey>('GET', path)
       if (stored.keyId === undefined) {
-        const encryptedKeyMaterial = encrypt(dek.key, randomBytes(32)).toString('base64')
+        const encryptedKeyMaterial = encrypt(wrappingKeyOf(dek), randomBytes(PERSON_SEED_BYTES)).toString('base64')
         stored = await this.#client.call<StoredPersonKey>('POST', path, { encryptedKeyMaterial })
       }
       return unwrapPersonKey(stored, dek)
@@ -230,12 +241,26 @@ export async function resolveKek(
   return kek
 }
 
+function deriveKey(secret: Buffer, salt: Buffer | string, purpose: string): Buffer {
+  return Buffer.from(hkdfSync('sha256', secret, salt, purpose, PERSON_KEY_BYTES))
+}
+
+/** Differs from the DEK, because a service would otherwise decrypt a wrapped seed that is sent as a field. */
+function wrappingKeyOf({ key }: Dek): Buffer {
+  return deriveKey(key, '', 'ottla person key wrapping')
+}
+
+/** The key depends on its id, which the registry chooses. A saved seed that is stored again yields a different key. */
 function unwrapPersonKey({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: Dek): PersonKey {
-  const key = decrypt(dek.key, Buffer.from(encryptedKeyMaterial, 'base64'))
-  if (key?.length !== 32)
+  const id = Buffer.from(keyId!, 'hex')
+  const wrapped = Buffer.from(encryptedKeyMaterial, 'base64')
+  const seed = decrypt(wrappingKeyOf(dek), wrapped)
+  if (seed !== null) return { id, key: deriveKey(seed, id, 'ottla person key') }
+  const unboundKey = decrypt(dek.key, wrapped)
+  if (unboundKey?.length !== PERSON_KEY_BYTES)
     throw new SchemaError(
       'ENCRYPTION_FAILED',
       'the key of the person was not wrapped with the data key of this subject. Recover the original data key from a backup, or give up the old fields with: ottla erase ID --keys-only',
     )
-  return { id: Buffer.from(keyId!, 'hex'), key }
+  return { id, key: unboundKey }
 }

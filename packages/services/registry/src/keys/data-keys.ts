@@ -1,4 +1,5 @@
 /** KEKs, and the wrapped data keys (DEKs) of subjects, with the records of Confluent's `_dek_registry_keys`. */
+import { createHash } from 'node:crypto'
 import type { Kafka } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
 import { RegistryError, tooManyKeys } from '../errors.ts'
@@ -41,14 +42,23 @@ export const noKey = (what: string): RegistryError => new RegistryError(40470, `
 const TAG_BYTES = 16
 
 /**
- * The authentication tag at the end of a wrapped key, which identifies it however the rest is spelled. null if the
- * material is too short to be a key.
+ * A hash of the authentication tag at the end of a wrapped key, which identifies it however the rest is spelled. null
+ * if the material is too short to be a key.
  */
 function fingerprintOf({ encryptedKeyMaterial }: Dek): string | null {
   const wrapped = Buffer.from(encryptedKeyMaterial ?? '', 'base64')
   const ofVault = /^vault:[^:]*:(.*)$/s.exec(wrapped.toString('latin1'))?.[1]
   const sealed = ofVault === undefined ? wrapped : Buffer.from(ofVault, 'base64')
-  return sealed.length < TAG_BYTES ? null : sealed.toString('hex', sealed.length - TAG_BYTES)
+  return sealed.length < TAG_BYTES ? null : createHash('sha256').update(sealed.subarray(-TAG_BYTES)).digest('hex')
+}
+
+/** Ottla's own record type. It outlives a destroyed DEK, so that no other subject can register a saved copy. */
+const DESTROYED = 'DESTROYED_DEK'
+
+function destructionRecords(key: Kek | Dek): [string, string][] {
+  if ('name' in key) return []
+  const digest = fingerprintOf(key)
+  return digest === null ? [] : [[JSON.stringify({ type: DESTROYED, subject: key.subject, digest }), '{}']]
 }
 
 export class DataKeys {
@@ -60,6 +70,9 @@ export class DataKeys {
   /** Compaction compares the text of keys, and another registry may have written its properties in another order. */
   readonly #writtenKeys = new Map<string, string>()
   readonly #fingerprints = new WeakMap<Kek | Dek, string | null>()
+  /** The subjects of destroyed DEKs, by fingerprint. */
+  readonly #destroyed = new Map<string, string>()
+  readonly #destroyedQuota = new Quota({ resource: 'destroyed keys', capacity: MAX_KEYS })
 
   constructor(kafka: Kafka, topic: string, maxKeys: number = MAX_KEYS) {
     this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
@@ -101,6 +114,8 @@ export class DataKeys {
       if (!('name' in given)) this.#refuseCopy(given)
       const owner = 'name' in given ? KEKS : given.subject
       if (this.#quota.violation({ principal: owner }) !== null) throw tooManyKeys(owner, 'Delete old keys permanently')
+      if (this.#destroyedQuota.violation({ principal: owner }) !== null)
+        throw tooManyKeys(owner, `Write tombstones for ${DESTROYED} records to ${this.topic.name}`)
       const stored = { ...key, ts: this.#now(), deleted: false }
       await append([this.#record(stored, stored)])
       return stored
@@ -123,8 +138,10 @@ export class DataKeys {
         if (requested === 'live' && !('name' in one)) this.kek(one.kekName, false)
       }
       await append(
-        keys.map((one) =>
-          this.#record(one, requested === 'destroyed' ? null : { ...one, deleted: requested === 'deleted' }),
+        keys.flatMap((one) =>
+          requested === 'destroyed'
+            ? [...destructionRecords(one), this.#record(one, null)]
+            : [this.#record(one, { ...one, deleted: requested === 'deleted' })],
         ),
       )
     })
@@ -134,6 +151,8 @@ export class DataKeys {
   #refuseCopy(dek: Dek): void {
     const fingerprint = fingerprintOf(dek)
     if (fingerprint === null) return
+    if ((this.#destroyed.get(fingerprint) ?? dek.subject) !== dek.subject)
+      throw new RegistryError(42271, 'Invalid key: it belonged to another subject')
     for (const other of this.#keys.values()) {
       if (this.#fingerprints.get(other) === fingerprint && 'subject' in other && other.subject !== dek.subject)
         throw new RegistryError(42271, 'Invalid key: it belongs to another subject')
@@ -148,8 +167,16 @@ export class DataKeys {
     ]
   }
 
+  #applyDestruction(subject: string, fingerprint: string, value: string | null): void {
+    const before = this.#destroyed.size
+    if (value === null) this.#destroyed.delete(fingerprint)
+    else this.#destroyed.set(fingerprint, subject)
+    this.#destroyedQuota.charge({ principal: subject }, this.#destroyed.size - before)
+  }
+
   #apply(text: string, value: string | null): void {
-    const { type, ...name } = JSON.parse(text) as { readonly type: string } & Kek & Dek
+    const { type, ...name } = JSON.parse(text) as { readonly type: string; readonly digest: string } & Kek & Dek
+    if (type === DESTROYED) this.#applyDestruction(name.subject, name.digest, value)
     if (type !== 'KEK' && type !== 'DEK') return
     const key = type === 'KEK' ? kekKey(name.name) : dekKey({ ...name, version: name.version ?? 1 })
     if (text !== key) this.#writtenKeys.set(key, text)

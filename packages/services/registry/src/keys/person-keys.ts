@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
 import type { Kafka } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
-import { tooManyKeys } from '../errors.ts'
+import { RegistryError, tooManyKeys } from '../errors.ts'
 import type { DataKeys } from './data-keys.ts'
 import { KeyTopic, PROMPT_COMPACTION } from './key-topic.ts'
 
@@ -26,6 +26,9 @@ type KeyUse = Pick<PersonKey, 'kekName' | 'subject' | 'keyId'>
 
 /** The heap budget per key. Running out of memory on stored keys would cause a crash loop. */
 const KEY_BYTES = 1000
+
+/** The lengths of a plain 32-byte key, wrapped with SIV or GCM. It works under any id, so it could undo an erasure. */
+const UNBOUND_KEY_LENGTHS = new Set([48, 60])
 
 const keyOf = ({ person, kekName, subject }: PersonKeyName): string => JSON.stringify({ person, kekName, subject })
 
@@ -62,6 +65,8 @@ export class PersonKeys {
 
   /** Returns the stored key. If the person has one already, it stays. Rejects with RegistryError. */
   async create(name: PersonKeyName, encryptedKeyMaterial: string): Promise<PersonKey> {
+    if (UNBOUND_KEY_LENGTHS.has(Buffer.from(encryptedKeyMaterial, 'base64').length))
+      throw new RegistryError(42271, 'Invalid key: it is not bound to its id. Upgrade the client')
     // The KEK must exist. Otherwise arbitrary KEK names would allow unlimited keys per person.
     await this.#dataKeys.topic.catchUp()
     this.#dataKeys.kek(name.kekName, false)
