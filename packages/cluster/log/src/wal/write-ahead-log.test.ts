@@ -1,5 +1,6 @@
 import { randomUuid } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
+import { LogDir } from '../directory/log-dir.ts'
 import { CLEAN_SHUTDOWN_FILE, writeMarker } from '../directory/meta-properties.ts'
 import type { LogManager } from '../manager/log-manager.ts'
 import type { PartitionLog } from '../partition-log.ts'
@@ -11,10 +12,12 @@ import {
   openLog,
   readValues,
   startLogManager,
+  type TestWorld,
 } from '../testkit.test-support.ts'
 import type { LogConfig } from '../types.ts'
 import { ENTRY_OVERHEAD_BYTES, WAL_DIR } from './format.ts'
 import type { WalLimits } from './limits.ts'
+import { recoverWal } from './recovery.ts'
 
 const SEGMENT = /\d{20}\.log$/
 const WAL_FILE = /\.wal$/
@@ -286,6 +289,59 @@ describe('disk errors', () => {
     // The page cache still has the bytes that the failed flush dropped.
     await startLogManager(t)
     expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
+  })
+})
+
+describe('markers after a kill', () => {
+  const markersOf = ({ sim }: TestWorld): string[] => sim.paths().filter((path) => path.endsWith('.wal-marker'))
+
+  /** Opens no log, because that would flush and clean up the directories too. */
+  async function replay(t: TestWorld) {
+    const world = { ...t, disk: t.sim.mount() }
+    const dir = await t.clock.drive(LogDir.open({ path: '/logs', world }))
+    return await t.clock.drive(recoverWal(world, dir))
+  }
+
+  it('do not return after the replay if their removal was not flushed', async () => {
+    const t = await setUp(1)
+    await t.produce('a', 'b')
+    t.sim.faults.add({ operation: 'syncDir', path: t.log.dir, delayMs: Infinity })
+    void t.log.truncateTo(1)
+    await t.clock.settle()
+    t.sim.kill()
+    expect(markersOf(t)).toEqual([])
+    await replay(t)
+    t.sim.powerCut({ writes: 'none', names: 'none' })
+    const manager = await startLogManager(t)
+    // A marker without a WAL would be reported as a loss of acknowledged records.
+    expect([await valuesOf(manager), manager.flushMarkers.intactEpoch]).toEqual([['a', 'b'], 7])
+  })
+
+  it('are void in the directory of a deleted partition', async () => {
+    const t = await setUp(2)
+    await t.produce('a')
+    t.sim.faults.add({ operation: 'syncDir', path: '/logs', delayMs: Infinity })
+    void t.manager.delete([t.log])
+    await t.clock.settle()
+    t.sim.kill()
+    expect(markersOf(t)).toContainEqual(expect.stringContaining('-delete/'))
+    expect(await replay(t)).toEqual({ partitions: ['t-1'], replayedBytes: batch(['a']).length, problems: [] })
+  })
+
+  it.each(['intact', 'damaged'])('do not bring a deleted segment back if the WAL is %s', async (state) => {
+    const t = await setUp(2)
+    await t.produce('a', 'b')
+    t.sim.kill()
+    t.sim.deleteAtRest(segmentOf(t.log))
+    const path = t.walFiles()[0]!
+    if (state === 'damaged') t.sim.flipBit(path, 8 * t.sim.peek(path)!.indexOf('k-a'))
+    expect(await replay(t)).toMatchObject({
+      partitions: ['t-1'],
+      problems: state === 'damaged' ? [expect.stringContaining(path)] : [],
+    })
+    expect(t.sim.paths()).not.toContain(segmentOf(t.log))
+    expect(markersOf(t)).toEqual([])
+    expect(await valuesOf(await t.restartAfterPowerLoss(), 1)).toEqual(['a', 'b'])
   })
 })
 
