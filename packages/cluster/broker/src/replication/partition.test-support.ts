@@ -63,21 +63,23 @@ export async function openLog(
   return await clock.drive(opening)
 }
 
-/** Makes the broker leader of the partition. `moved` counts the calls of its listener. */
+/** Makes the broker leader of the partition. `moved` and `isrProposed` count the calls of its listener. */
 export function lead(
   log: PartitionLog | null,
   changes: Partial<PartitionRegistration> = {},
   minInsyncReplicas: () => number = () => 1,
   mirror: () => TopicMirror | null = () => null,
-): { partition: Partition; moved: { count: number } } {
+  now: () => number = () => 0,
+): { partition: Partition; moved: { count: number }; isrProposed: { count: number } } {
   const moved = { count: 0 }
-  const listener = { moved: () => void moved.count++, written: () => {}, isrProposed: () => {} }
+  const isrProposed = { count: 0 }
+  const listener = { moved: () => void moved.count++, written: () => {}, isrProposed: () => void isrProposed.count++ }
   const place = { topic: TOPIC, topicId: TOPIC_ID, index: 0, brokerId: BROKER }
-  const rules = { now: () => 0, lagTimeMaxMs: 30_000, isEligible: () => true }
+  const rules = { now, lagTimeMaxMs: 30_000, isEligible: () => true }
   const options = { ...place, registration: registration(changes), log, minInsyncReplicas, mirror, rules, listener }
   const partition = new Partition(options)
   partition.becomeLeader(registration(changes))
-  return { partition, moved }
+  return { partition, moved, isrProposed }
 }
 
 /** A batch with one record for each value. */

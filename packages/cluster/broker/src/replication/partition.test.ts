@@ -348,7 +348,61 @@ describe('a replicated partition', () => {
   })
 })
 
+describe('the lag check', () => {
+  /** Broker 2 has the whole log, and broker 3 never fetches. */
+  async function withStalledFollower() {
+    const world = makeDisk()
+    const time = { nowMs: 0 }
+    const replicas = [BROKER, 2, 3]
+    const log = await openLog(world)
+    const { partition, isrProposed } = lead(log, { isr: replicas, replicas }, undefined, undefined, () => time.nowMs)
+    const role = partition.leaderRole!
+    produce(partition, 'a', STORED_HERE, {})
+    await world.clock.settle()
+    role.followerFetched(2, 1)
+    return { time, partition, role, isrProposed }
+  }
+
+  it('proposes once to remove a follower that exceeds replica.lag.time.max.ms', async () => {
+    const { time, role, isrProposed } = await withStalledFollower()
+    time.nowMs = 29_999
+    role.checkLag()
+    expect([role.isr.proposed, isrProposed.count]).toEqual([null, 0])
+    time.nowMs = 30_001
+    role.checkLag()
+    role.checkLag()
+    expect([role.isr.proposed, isrProposed.count]).toEqual([[BROKER, 2], 1])
+  })
+
+  it('proposes nothing after the leader has resigned', async () => {
+    const { time, partition, role, isrProposed } = await withStalledFollower()
+    partition.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 }))
+    time.nowMs = 30_001
+    role.checkLag()
+    expect([role.isr.proposed, isrProposed.count]).toEqual([null, 0])
+  })
+})
+
 describe('a mirror', () => {
+  it('has a restore id only while a backup is being restored', () => {
+    const restoreIdOf = (mirror: TopicMirror | null) => lead(null, {}, undefined, () => mirror).partition.restoreId
+    expect(restoreIdOf({ isReadOnly: true, refusal: 'restoring', restoreId: 'restore-1' })).toBe('restore-1')
+    expect(restoreIdOf({ isReadOnly: true, refusal: 'read-only' })).toBeNull()
+    expect(restoreIdOf({ isReadOnly: false, stoppedAt: [1], producerIdFloor: 8 })).toBeNull()
+    expect(restoreIdOf(null)).toBeNull()
+  })
+
+  it.each([
+    ['accepts a marker despite the epochs of a mirrored producer with the same id', 8, ErrorCode.NONE],
+    ['still fences the stale marker of a producer whose id can only be local', 7, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ])('once promoted, %s', async (_name, producerIdFloor, errorCode) => {
+    let mirror: TopicMirror | null = null
+    const { partition } = lead(await openLog(makeDisk()), {}, undefined, () => mirror)
+    partition.appendMarker({ ...MARKER, producerEpoch: 5, coordinatorEpoch: 9 })
+    mirror = { isReadOnly: false, stoppedAt: [1], producerIdFloor }
+    expect(partition.appendMarker(MARKER)).toMatchObject({ errorCode })
+  })
+
   it('rejects clients until it is promoted, and then does not mistake their batches for duplicates', async () => {
     let mirror: TopicMirror = { isReadOnly: true, refusal: 'read-only' }
     const log = await openLog(makeDisk())
