@@ -1,3 +1,4 @@
+import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import type { Command } from '@ottla/sql'
 import { expect, it, onTestFinished } from 'vitest'
@@ -52,4 +53,35 @@ it('records the author of valid commands, and never marks the state of a running
 
   await log.close()
   await expect(append(create)).rejects.toThrow('shutting down')
+})
+
+it('skips a valid command under an unknown key, and applies later commands', async () => {
+  const { kafka, sql } = await setUp()
+  await sql.execute(ORDERS)
+  const command = { type: 'drop', name: 'ORDERS', deletesTopic: false } as const
+  const entry = { command, commandId: 'stream/ORDERS/drop', author: 'bob', version: null }
+  const producer = kafka.producer()
+  onTestFinished(() => producer.close())
+  await producer.sendBatch(SQL_COMMANDS_TOPIC, [{ key: 'draft 1', value: JSON.stringify(entry) }])
+
+  const log = await openLog(kafka)
+  expect(log.catalog.sources.has('ORDERS')).toBe(true)
+  await log.append(entry)
+  expect(log.catalog.sources.has('ORDERS')).toBe(false)
+})
+
+it('shares the address of a peer with other servers', async () => {
+  const { kafka } = await setUp()
+  const peer = { url: 'https://sql-1:8088' }
+  await (await openLog(kafka)).notePeer('sql-1:8088', peer)
+  expect((await openLog(kafka)).peers.get('sql-1:8088')).toEqual(peer)
+})
+
+it('accepts only tickets whose proof another server has written', async () => {
+  const { kafka } = await setUp()
+  const issuer = await openLog(kafka)
+  const { authenticator } = await openLog(kafka)
+  const ticket = await issuer.authenticator.issueTicket(['query'], 'bob')
+  expect(await authenticator.redeemTicket(['query'], ticket.replace('bob', 'eve'))).toBeNull()
+  expect(await authenticator.redeemTicket(['query'], ticket)).toBe('bob')
 })
