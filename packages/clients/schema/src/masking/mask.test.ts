@@ -145,3 +145,14 @@ it('applies the tags of a renamed Protobuf message', () => {
   const mask = new Mask([writer, known('PROTOBUF', proto('B'), 'B.email')])
   expect(mask.apply({ email: 'a' }, { known: writer, message })).toEqual({ email: MASKED })
 })
+
+it.each([
+  ['top-level', 'message Shop { string owner = 2; } message User { string email = 1; }', 'User.email'],
+  ['nested', 'message Shop { string owner = 2; message User { string email = 1; } }', 'Shop.User.email'],
+])('applies only the tags of the %s Protobuf message that is named like the written one', (_name, messages, tag) => {
+  const writer = known('PROTOBUF', 'syntax = "proto3"; message User { string mail = 1; string id = 2; }')
+  const message = (writer.schema as ProtobufSchema).parsed.file.messageType[0]!
+  // Fields match by number, so the tag of the unrelated Shop.owner would hide User.id.
+  const mask = new Mask([writer, known('PROTOBUF', `syntax = "proto3"; ${messages}`, tag, 'Shop.owner')])
+  expect(mask.apply({ mail: 'a', id: 'b' }, { known: writer, message })).toEqual({ mail: MASKED, id: 'b' })
+})
