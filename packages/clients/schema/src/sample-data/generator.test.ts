@@ -259,7 +259,9 @@ const many = (items: object): object => ({ type: 'array', minItems: 200, items }
 const hundred = Array.from({ length: 100 }, (_, at) => at + 1)
 const repeating = (type: object): object =>
   record('A', { first: type, ...Object.fromEntries(hundred.map((at) => [`f${at}`, 'B'])) })
-const usingB = `message A { ${hundred.map((at) => `required B f${at} = ${at};`).join(' ')} }`
+// Protobuf names are limited to 500 characters, so they need more repetitions.
+const LONGEST_NAME = 'x'.repeat(500)
+const usingB = `message A { ${Array.from({ length: 3000 }, (_, at) => `required B f${at} = ${at + 1};`).join(' ')} }`
 
 // Larger schemas of this kind need more memory than a thread has, and that ends the whole process.
 it.each<[string, Type, unknown]>([
@@ -269,8 +271,8 @@ it.each<[string, Type, unknown]>([
   ['pattern', 'JSON', many({ type: 'string', pattern: `^(${'x'.repeat(30)}){300}$` })],
   ['name', 'AVRO', repeating(record('B', { [LONG]: 'int' }))],
   ['symbol', 'AVRO', repeating({ type: 'enum', name: 'B', symbols: [LONG] })],
-  ['name', 'PROTOBUF', `${usingB} message B { required int32 ${LONG} = 1; }`],
-  ['symbol', 'PROTOBUF', `${usingB} enum B { ${LONG} = 0; }`],
+  ['name', 'PROTOBUF', `${usingB} message B { required int32 ${LONGEST_NAME} = 1; }`],
+  ['symbol', 'PROTOBUF', `${usingB} enum B { ${LONGEST_NAME} = 0; }`],
 ])('rejects a value that repeats a long %s of its schema: %s', { tags: 'long' }, (_, type, schema) => {
   expect(() => valuesOf(type, schema, [], 1)).toThrow(/makes the value too large$/)
 })
