@@ -1,5 +1,5 @@
 /**
- * Fills each array of each Kafka API to its limit, with and without permissions:
+ * Fills each array of a sample request per API to its limit, with and without permissions:
  * `npm run fuzz:requests -- [--oldest] [--profile DIR] [API...]`.
  * Random inputs rarely reach these extremes. Prints the stalls, and fails if the broker exits or hangs. Linux only.
  */
