@@ -97,7 +97,20 @@ test('acls/requests.ts has a request for each API', () => {
   expect([...brokerHandlers.keys()].filter((key) => !known.has(key))).toEqual([])
 })
 
-async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
+/** The one deliberate difference: in Ottla, a wildcard allows only reading and describing the internal topics. */
+function stopWildcardsAtInternalTopics(apiKey: number, response: object): void {
+  if (apiKey !== protocol.ApiKey.Metadata) return
+  const { READ, DESCRIBE, DESCRIBE_CONFIGS } = protocol.AclOperation
+  for (const described of (response as protocol.MetadataResponse).topics) {
+    if (described.isInternal && described.topicAuthorizedOperations > 0)
+      described.topicAuthorizedOperations &= (1 << READ) | (1 << DESCRIBE) | (1 << DESCRIBE_CONFIGS)
+  }
+}
+
+async function verdicts(
+  { plain, sasl }: SecuredServer,
+  adjust?: (apiKey: number, response: object) => void,
+): Promise<unknown[][]> {
   await using kafka = new Kafka({ brokers: [plain], logger: 'error' })
   const admin = kafka.admin()
   await admin.topics.create('orders')
@@ -126,6 +139,7 @@ async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
       const response = await peer.request(type, type.response, version, body, 20_000).catch((error: Error) => {
         throw new Error(`${type.name} of u${at} was not answered`, { cause: error })
       })
+      adjust?.(type.key, response)
       own.push(isOnlyRefusals ? refusalsOf(response).toSorted() : verdictOf(response))
     }
     peer.close()
@@ -138,7 +152,7 @@ let theirs: unknown[][]
 let ours: unknown[][]
 beforeAll(async () => {
   const servers = [await securedKafka('4.4.0', { settings }), await securedOttla({ settings })] as const
-  theirs = await verdicts(servers[0])
+  theirs = await verdicts(servers[0], stopWildcardsAtInternalTopics)
   ours = await verdicts(servers[1])
   for (const { target } of servers) await target.stop()
 })
