@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Clock } from './clock.ts'
-import { CpuQuotas } from './cpu-quota.ts'
+import { CpuQuota, CpuQuotas } from './cpu-quota.ts'
 
 /** Time passes only in `work` and in timers. `log` has the name of each step and the delay of each timer. */
 function setUp() {
@@ -45,4 +45,13 @@ it('anonymous tasks take turns between time slices, and incur no debt', async ()
   }
   await Promise.all(['a', 'b', 'c'].map(task))
   expect(log.join('')).toBe('a1b1c1a1b1c')
+})
+
+it('a caller that only polls may continue once its debt is repaid', () => {
+  let nowMs = 0
+  const quota = new CpuQuota({ monotonic: () => nowMs } as Clock)
+  quota.measure(() => (nowMs += 200))
+  expect(quota.isExceeded).toBe(true)
+  nowMs += 1000
+  expect(quota.isExceeded).toBe(false)
 })

@@ -25,9 +25,9 @@ export class CpuQuota {
     this.#bucket = new TokenBucket({ perSecond: share * 1000, burst: BURST_MS })
   }
 
-  /** True if `run` would wait. */
+  /** True while the principal is in debt. Time alone clears it, so callers may poll it without ever calling `run`. */
   get isExceeded(): boolean {
-    return this.#sliceMs >= TIME_SLICE_MS || this.#bucket.available(this.#clock.monotonic()) < 0
+    return this.#bucket.available(this.#clock.monotonic()) < 0
   }
 
   /** Charges an estimate, for steps that are too short to measure. */
@@ -37,7 +37,7 @@ export class CpuQuota {
 
   /** Waits until the principal is within its quota, and charges the synchronous part of `step`. */
   async run<T>(step: () => T | Promise<T>): Promise<T> {
-    while (this.isExceeded) await this.#nextSlice()
+    while (this.#sliceMs >= TIME_SLICE_MS || this.isExceeded) await this.#nextSlice()
     return await this.measure(step)
   }
 
