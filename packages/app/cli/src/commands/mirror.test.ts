@@ -70,7 +70,7 @@ it('counts the topics of a new mirror despite a warning, whose advice silences i
     if (configs.links.size === 0 || listing.mock.calls.length === 0) return configs
     slow.mockRestore()
     await expect.poll(async () => (await mirrors.describe('dr')).warnings, LONG_TIMEOUT).toHaveLength(1)
-    return { ...configs, marks: new Map() }
+    return { ...configs, topicStates: new Map() }
   })
   const listing = vi.spyOn(prototype, 'list')
   onTestFinished(() => void vi.restoreAllMocks())
