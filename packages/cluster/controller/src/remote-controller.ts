@@ -82,7 +82,7 @@ export class RemoteController implements ActiveController {
 
   /**
    * Call this when the quorum has a new leader. Waiting requests are sent again, because the old leader may never
-   * answer them.
+   * serve them.
    */
   leaderChanged(): void {
     this.#tried.clear()

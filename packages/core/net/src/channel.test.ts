@@ -15,7 +15,7 @@ import { Channel, type ChannelOptions, type RequestFrame } from './index.ts'
 const METADATA = MetadataRequestType.create({ topics: [] })
 const API_VERSIONS = 18
 
-/** A broker that only answers Metadata up to version 5. It can ask its clients for a pause. */
+/** A broker that only serves Metadata up to version 5. It can ask its clients for a pause. */
 async function world(
   options: Partial<ChannelOptions> = {},
 ): Promise<{ server: TestServer; channel: Channel; pauseMs: number[] }> {

@@ -27,7 +27,7 @@ export class TestHandler implements ConnectionHandler<Context> {
   readonly handled: RequestFrame<Context>[] = []
   readonly closedConnections: ServerConnection<Context>[] = []
   trusted = true
-  onRequest: (request: RequestFrame<Context>) => void = (request) => request.respond([answerTo(request)])
+  onRequest: (request: RequestFrame<Context>) => void = (request) => request.respond([responseTo(request)])
 
   open(): Context {
     return { opened: true }
@@ -133,7 +133,7 @@ export class TestClient implements TransportOwner {
   }
 
   /** Returns the correlation ids of all responses so far. */
-  answers(): number[] {
+  responseIds(): number[] {
     const ids: number[] = []
     let position = 0
     while (position + 8 <= this.#received.length) {
@@ -168,7 +168,7 @@ export function request(apiKey: number, correlationId: number, body: Uint8Array 
   return frame
 }
 
-export function answerTo(of: RequestFrame<Context>, bodyBytes: number = 0): Buffer {
+export function responseTo(of: RequestFrame<Context>, bodyBytes: number = 0): Buffer {
   const frame = Buffer.alloc(8 + bodyBytes)
   frame.writeInt32BE(4 + bodyBytes, 0)
   frame.writeInt32BE(of.correlationId, 4)

@@ -1,6 +1,14 @@
 /** No client can fill the memory or the connections that others need. */
 import { expect, it } from 'vitest'
-import { answerTo, FETCH, METADATA, PRODUCE, request, type TestClient, TestServer } from './connection.test-support.ts'
+import {
+  FETCH,
+  METADATA,
+  PRODUCE,
+  request,
+  responseTo,
+  type TestClient,
+  TestServer,
+} from './connection.test-support.ts'
 
 const LIMITS = { maxFrameBytesTotal: 4_000_000, maxRequestBytes: 2_000_000 }
 const LARGE = request(PRODUCE, 1, Buffer.alloc(1_000_000))
@@ -20,8 +28,8 @@ it.each([
   ['a whole frame behind a request that waits', [request(FETCH, 0), LARGE], 20],
 ])('connections that send %s do not delay another client', async (_, chunks, count) => {
   const server = await TestServer.start(LIMITS, { maxConnections: 1000, maxConnectionsPerIp: 1000 })
-  const answer = server.handler.onRequest
-  server.handler.onRequest = (one) => (one.apiKey === FETCH ? undefined : answer(one))
+  const respond = server.handler.onRequest
+  server.handler.onRequest = (one) => (one.apiKey === FETCH ? undefined : respond(one))
   const [other, neighbor] = [await server.connect('other'), await server.connect('eve')]
   for (const eve of await connect(server, count, () => 'eve')) eve.send(...chunks)
   await server.clock.runFor(100)
@@ -29,11 +37,11 @@ it.each([
   other.send(request(METADATA, 0), LARGE, LARGE, LARGE)
   neighbor.send(request(METADATA, 0), request(METADATA, 1), LARGE)
   await server.clock.runFor(100)
-  expect(other.answers()).toEqual([0, 1, 1, 1])
-  expect(neighbor.answers().slice(0, 2)).toEqual([0, 1])
+  expect(other.responseIds()).toEqual([0, 1, 1, 1])
+  expect(neighbor.responseIds().slice(0, 2)).toEqual([0, 1])
   // A client with the same principal and address gets its turn when the stalled frames are closed.
   await server.clock.runFor(10_000)
-  expect(neighbor.answers()).toEqual([0, 1, 1])
+  expect(neighbor.responseIds()).toEqual([0, 1, 1])
 })
 
 it('a principal does not get more memory by using more addresses', async () => {
@@ -47,18 +55,18 @@ it('a principal does not get more memory by using more addresses', async () => {
   expect(server.pool.lentBytes).toBeLessThan(3 * LIMITS.maxFrameBytesTotal)
   alice.send(LARGE)
   await server.clock.runFor(100)
-  expect(alice.answers()).toEqual([1])
+  expect(alice.responseIds()).toEqual([1])
 })
 
 it('producers that wait for a slow disk are slowed down, and not closed', async () => {
   const server = await TestServer.start(LIMITS)
-  const answer = server.handler.onRequest
-  server.handler.onRequest = (one) => void server.clock.schedule(5000, () => answer(one))
+  const respond = server.handler.onRequest
+  server.handler.onRequest = (one) => void server.clock.schedule(5000, () => respond(one))
   const clients = await connect(server, 30, (n) => `producer-${n % 3}`)
   for (const client of clients) client.send(LARGE)
   await server.clock.runFor(200_000)
   expect(server.lines).toEqual([])
-  expect(clients.map((client) => client.answers().length)).toEqual(clients.map(() => 1))
+  expect(clients.map((client) => client.responseIds().length)).toEqual(clients.map(() => 1))
 })
 
 it.each([false, true])('unread responses are charged to their client (closing connections: %s)', async (isClosing) => {
@@ -66,7 +74,7 @@ it.each([false, true])('unread responses are charged to their client (closing co
   let unsent = 0
   server.handler.onRequest = (frame) => {
     unsent++
-    frame.respond([answerTo(frame, 1_000_000)], () => unsent--)
+    frame.respond([responseTo(frame, 1_000_000)], () => unsent--)
     if (isClosing) frame.connection.closeAfterSending({ kind: 'refused', detail: 'test' })
   }
   const clients = await connect(server, 31, (n) => (n === 0 ? 'alice' : 'eve'))

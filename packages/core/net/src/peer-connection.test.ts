@@ -30,7 +30,11 @@ async function connected(): Promise<{ server: TestServer; peer: PeerConnection }
   return { server, peer }
 }
 
-function answerVersions(request: RequestFrame<Context>, version: number, body: Partial<ApiVersionsResponse>): void {
+function respondWithVersions(
+  request: RequestFrame<Context>,
+  version: number,
+  body: Partial<ApiVersionsResponse>,
+): void {
   const writer = new Writer()
   writeResponseFrame(
     writer,
@@ -42,7 +46,7 @@ function answerVersions(request: RequestFrame<Context>, version: number, body: P
   request.respond(writer.chunks())
 }
 
-function answerMetadata(request: RequestFrame<Context>, clusterId: string): void {
+function respondWithMetadata(request: RequestFrame<Context>, clusterId: string): void {
   const writer = new Writer()
   const body = MetadataResponseType.create({ clusterId })
   writeResponseFrame(writer, MetadataResponseType, body, request.apiVersion, request.correlationId)
@@ -58,7 +62,7 @@ describe('peer connection', () => {
       request.allowNext()
       const header = readRequestHeader(new Reader(request.bytes))
       expect([header.clientId, header.requestApiKey]).toEqual(['tester', ApiKey.Metadata])
-      server.clock.schedule(10, () => answerMetadata(request, `v${request.apiVersion}`))
+      server.clock.schedule(10, () => respondWithMetadata(request, `v${request.apiVersion}`))
     }
     const versions = [9, 12, 2, 13]
     const responses = versions.map((version) =>
@@ -76,7 +80,7 @@ describe('peer connection', () => {
       request.allowNext()
       const reader = new Reader(request.bytes)
       readRequestHeader(reader)
-      answerMetadata(request, MetadataRequestType.read(reader, request.apiVersion).topics![0]!.name!)
+      respondWithMetadata(request, MetadataRequestType.read(reader, request.apiVersion).topics![0]!.name!)
     }
     const names = Array.from({ length: 400 }, (_, i) => `${i}`.padEnd(1000, 'x'))
     const responses = names.map((name) => {
@@ -97,7 +101,7 @@ describe('peer connection', () => {
         { apiKey: ApiKey.ApiVersions, minVersion: 0, maxVersion: 2, unknownTags: null },
         ...(known ? [{ apiKey: ApiKey.Metadata, minVersion: 0, maxVersion: 7, unknownTags: null }] : []),
       ]
-      answerVersions(request, known ? request.apiVersion : 0, {
+      respondWithVersions(request, known ? request.apiVersion : 0, {
         errorCode: known ? 0 : ErrorCode.UNSUPPORTED_VERSION,
         apiKeys,
       })
@@ -181,7 +185,7 @@ describe('peer connection', () => {
   it('distinguishes a corrupt response from an oversized one', async () => {
     const codes = [0x7f7f7f7f, 200_000_000].map(async (length) => {
       const { server, peer } = await connected()
-      server.handler.onRequest = (request) => answerVersions(request, 3, { apiKeys: [] })
+      server.handler.onRequest = (request) => respondWithVersions(request, 3, { apiKeys: [] })
       await server.clock.drive(peer.apiVersions('test', '1'))
       const header = Buffer.alloc(8)
       header.writeInt32BE(length)

@@ -84,7 +84,7 @@ export class RequestFrame<C> {
    * which runs once, when they are written to the socket or the connection closes.
    */
   respond(chunks: readonly Uint8Array[] | null, onSent?: () => void): void {
-    assert(this.response === null, 'a request is answered once')
+    assert(this.response === null, 'a request has only one response')
     this.response = { chunks, onSent: onSent ?? null }
     const buffer = this.#buffer
     this.#buffer = null

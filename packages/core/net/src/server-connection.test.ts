@@ -1,21 +1,21 @@
 import { SimRandom } from '@ottla/io-sim'
 import { describe, expect, it } from 'vitest'
-import { answerTo, FETCH, METADATA, PRODUCE, request, TestServer } from './connection.test-support.ts'
+import { FETCH, METADATA, PRODUCE, request, responseTo, TestServer } from './connection.test-support.ts'
 
 describe('order', () => {
   it('a response waits for an earlier long poll', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => {
-      if (each.apiKey === FETCH) server.clock.schedule(5000, () => each.respond([answerTo(each)]))
-      else each.respond([answerTo(each)])
+      if (each.apiKey === FETCH) server.clock.schedule(5000, () => each.respond([responseTo(each)]))
+      else each.respond([responseTo(each)])
     }
     client.send(request(FETCH, 1), request(METADATA, 2))
     await server.clock.runFor(4999)
-    expect(client.answers()).toEqual([])
+    expect(client.responseIds()).toEqual([])
     expect(server.handler.handled.map((each) => each.apiKey)).toEqual([FETCH])
     await server.clock.runFor(1)
-    expect(client.answers()).toEqual([1, 2])
+    expect(client.responseIds()).toEqual([1, 2])
   })
 
   it('the second of two pipelined Produces waits until the first has been appended', async () => {
@@ -28,15 +28,15 @@ describe('order', () => {
       server.clock.schedule(10, () => {
         events.push(`append ${each.correlationId}`)
         each.allowNext()
-        server.clock.schedule(100, () => each.respond([answerTo(each)]))
+        server.clock.schedule(100, () => each.respond([responseTo(each)]))
       })
     }
     client.send(request(PRODUCE, 1), request(PRODUCE, 2))
     await server.clock.runFor(50)
     expect(events).toEqual(['handle 1', 'append 1', 'handle 2', 'append 2'])
-    expect(client.answers()).toEqual([])
+    expect(client.responseIds()).toEqual([])
     await server.clock.runFor(100)
-    expect(client.answers()).toEqual([1, 2])
+    expect(client.responseIds()).toEqual([1, 2])
   })
 
   it('responses are sent in the order of the requests, even if a later one is ready first', async () => {
@@ -46,13 +46,13 @@ describe('order', () => {
     client.send(request(PRODUCE, 1), request(PRODUCE, 2), request(PRODUCE, 3))
     await server.clock.settle()
     const [first, second, third] = server.handler.handled
-    third!.respond([answerTo(third!)])
-    second!.respond([answerTo(second!)])
+    third!.respond([responseTo(third!)])
+    second!.respond([responseTo(second!)])
     await server.clock.settle()
-    expect(client.answers()).toEqual([])
-    first!.respond([answerTo(first!)])
+    expect(client.responseIds()).toEqual([])
+    first!.respond([responseTo(first!)])
     await server.clock.settle()
-    expect(client.answers()).toEqual([1, 2, 3])
+    expect(client.responseIds()).toEqual([1, 2, 3])
   })
 
   it('a request of another API waits for all earlier Produce responses', async () => {
@@ -60,15 +60,15 @@ describe('order', () => {
     const client = await server.connect()
     server.handler.onRequest = (each) => {
       if (each.apiKey === PRODUCE) each.allowNext()
-      else each.respond([answerTo(each)])
+      else each.respond([responseTo(each)])
     }
     client.send(request(PRODUCE, 1), request(METADATA, 2))
     await server.clock.settle()
     expect(server.handler.handled).toHaveLength(1)
     const produce = server.handler.handled[0]!
-    produce.respond([answerTo(produce)])
+    produce.respond([responseTo(produce)])
     await server.clock.settle()
-    expect(client.answers()).toEqual([1, 2])
+    expect(client.responseIds()).toEqual([1, 2])
   })
 
   it('the number and size of in-flight Produce requests are limited', async () => {
@@ -90,10 +90,10 @@ describe('order', () => {
   it('acks=0 gets no response, and the next request is handled', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
-    server.handler.onRequest = (each) => each.respond(each.apiKey === PRODUCE ? null : [answerTo(each)])
+    server.handler.onRequest = (each) => each.respond(each.apiKey === PRODUCE ? null : [responseTo(each)])
     client.send(request(PRODUCE, 1), request(PRODUCE, 2), request(METADATA, 3))
     await server.clock.settle()
-    expect(client.answers()).toEqual([3])
+    expect(client.responseIds()).toEqual([3])
   })
 
   it('correlation ids are returned unchanged', async () => {
@@ -102,7 +102,7 @@ describe('order', () => {
     const ids = [0, -1, 2 ** 31 - 1, -(2 ** 31), 7, 7]
     client.send(...ids.map((id) => request(METADATA, id)))
     await server.clock.settle()
-    expect(client.answers()).toEqual(ids)
+    expect(client.responseIds()).toEqual(ids)
   })
 })
 
@@ -122,14 +122,14 @@ describe('memory of frames', () => {
           Buffer.alloc(each.bytes.length - 8, each.correlationId).equals(each.bytes.subarray(8))
         seen.push(intact())
         if (random.chance(0.3)) {
-          each.respond([answerTo(each)])
+          each.respond([responseTo(each)])
           return
         }
         each.own()
         if (random.chance(0.7)) each.allowNext()
         server.clock.schedule(random.below(20), () => {
           seen.push(intact())
-          each.respond([answerTo(each, random.below(3000))])
+          each.respond([responseTo(each, random.below(3000))])
         })
       }
       const sizes = [0, 1, 100, 5000, 70_000, 300_000]
@@ -147,7 +147,7 @@ describe('memory of frames', () => {
         if (random.chance(0.3)) await server.clock.runFor(random.below(5))
       }
       await server.clock.runFor(5000)
-      expect(client.answers()).toEqual(expected)
+      expect(client.responseIds()).toEqual(expected)
       expect(seen.every(Boolean)).toBe(true)
       expect(server.pool.lentBytes).toBe(0)
     }
@@ -165,7 +165,7 @@ describe('memory of frames', () => {
     client.send(request(PRODUCE, 1, Buffer.alloc(100_000, 7)))
     await server.clock.settle()
     const buffer = kept!.buffer!
-    kept!.respond([answerTo(kept!)])
+    kept!.respond([responseTo(kept!)])
     await server.clock.settle()
     expect(buffer.bytes.length).toBe(131_072)
     expect(server.pool.lentBytes).toBe(131_072)
@@ -192,13 +192,13 @@ describe('memory of frames', () => {
     const begin = request(PRODUCE, 1, Buffer.alloc(2_000_000)).subarray(0, 18)
     for (let n = 0; n < 140; n++) (await server.connect(`slow-${n}`)).send(begin)
     const client = await server.connect()
-    server.handler.onRequest = (each) => each.respond([answerTo(each)])
+    server.handler.onRequest = (each) => each.respond([responseTo(each)])
     for (const id of [1, 2, 3]) {
       await server.clock.runFor(100)
       client.send(request(PRODUCE, id))
     }
     await server.clock.runFor(100)
-    expect(client.answers()).toHaveLength(3)
+    expect(client.responseIds()).toHaveLength(3)
   })
 
   it('after slow requests from one read, timers run before the next ones', async () => {
@@ -211,11 +211,11 @@ describe('memory of frames', () => {
     server.handler.onRequest = (each) => {
       if (busyMs === 0) server.clock.schedule(0, () => (handledAtTimer = server.handler.handled.length))
       busyMs += 10
-      each.respond([answerTo(each)])
+      each.respond([responseTo(each)])
     }
     client.send(Buffer.concat(Array.from({ length: 50 }, (_, id) => request(METADATA, id))))
     await server.clock.runFor(1000)
-    expect([handledAtTimer, client.answers().length]).toEqual([2, 50])
+    expect([handledAtTimer, client.responseIds().length]).toEqual([2, 50])
   })
 
   it('if all frames together use too much memory, only incomplete frames are read', async () => {
@@ -230,10 +230,10 @@ describe('memory of frames', () => {
     await server.clock.runFor(1000)
     expect(server.pool.lentBytes).toBeGreaterThan(1_000_000)
     expect(server.pool.lentBytes).toBeLessThan(2_000_000)
-    server.handler.onRequest = (each) => each.respond([answerTo(each)])
-    for (const waiting of server.handler.handled.slice()) waiting.respond([answerTo(waiting)])
+    server.handler.onRequest = (each) => each.respond([responseTo(each)])
+    for (const waiting of server.handler.handled.slice()) waiting.respond([responseTo(waiting)])
     await server.clock.runFor(1000)
-    expect([client.answers().length, other.answers().length]).toEqual([20, 20])
+    expect([client.responseIds().length, other.responseIds().length]).toEqual([20, 20])
     expect(server.pool.lentBytes).toBe(0)
   })
 
@@ -249,7 +249,7 @@ describe('memory of frames', () => {
     expect(server.pool.lentBytes).toBe(65_536)
     let sent = 0
     const late = server.handler.handled[0]!
-    late.respond([answerTo(late)], () => sent++)
+    late.respond([responseTo(late)], () => sent++)
     expect(server.pool.lentBytes).toBe(0)
     expect(sent).toBe(1)
   })
@@ -269,7 +269,7 @@ describe('bad input', () => {
     expect(server.pool.lentBytes + server.pool.freeBytes).toBe(0)
     healthy.send(request(METADATA, 1))
     await server.clock.settle()
-    expect(healthy.answers()).toEqual([1])
+    expect(healthy.responseIds()).toEqual([1])
     return { server, closed: client.closed }
   }
 
@@ -314,15 +314,15 @@ describe('bad input', () => {
         const server = await TestServer.start()
         const client = await server.connect()
         server.handler.onRequest = (each) => {
-          if (delayMs === 0) each.respond([answerTo(each)])
-          else server.clock.schedule(delayMs, () => each.respond([answerTo(each)]))
+          if (delayMs === 0) each.respond([responseTo(each)])
+          else server.clock.schedule(delayMs, () => each.respond([responseTo(each)]))
         }
         client.send(request(METADATA, 1), bad, request(METADATA, 5))
         await server.clock.runFor(delayMs / 2)
         expect(client.closed).toBe(delayMs === 0)
         await server.clock.runFor(delayMs)
         await server.clock.settle()
-        expect(client.answers()).toEqual([1])
+        expect(client.responseIds()).toEqual([1])
         expect(client.closed).toBe(true)
         expect(server.handler.handled.map(({ correlationId }) => correlationId)).toEqual([1])
         expect(server.closes()).toEqual(['protocol'])
@@ -342,14 +342,14 @@ describe('bad input', () => {
       }
       each.own()
       each.allowNext()
-      server.clock.schedule(100, () => each.respond([answerTo(each)]))
+      server.clock.schedule(100, () => each.respond([responseTo(each)]))
     }
     client.send(request(PRODUCE, 1), request(PRODUCE, 2), request(PRODUCE, 3))
     await server.clock.runFor(50)
     expect(client.closed).toBe(false)
     await server.clock.runFor(100)
     await server.clock.settle()
-    expect(client.answers()).toEqual([1])
+    expect(client.responseIds()).toEqual([1])
     expect(client.closed).toBe(true)
     expect(server.lastDetail()).toBe('acks=0 with an error')
   })
@@ -413,7 +413,7 @@ describe('bad input', () => {
 
   it('if a client never reads its responses, its requests wait, and then its connection is closed', async () => {
     const server = await TestServer.start()
-    server.handler.onRequest = (each) => each.respond([answerTo(each, 100_000)])
+    server.handler.onRequest = (each) => each.respond([responseTo(each, 100_000)])
     const client = await server.connect()
     client.transport.pause()
     for (let i = 0; i < 1000; i++) client.send(request(METADATA, i))
@@ -431,7 +431,7 @@ describe('bad input', () => {
 
   it('a client that reads slowly gets all its responses', async () => {
     const server = await TestServer.start()
-    server.handler.onRequest = (each) => each.respond([answerTo(each, 100_000)])
+    server.handler.onRequest = (each) => each.respond([responseTo(each, 100_000)])
     const client = await server.connect()
     for (let i = 0; i < 60; i++) client.send(request(METADATA, i))
     for (let i = 0; i < 200; i++) {
@@ -440,7 +440,7 @@ describe('bad input', () => {
       client.transport.resume()
       await server.clock.settle()
     }
-    expect(client.answers()).toHaveLength(60)
+    expect(client.responseIds()).toHaveLength(60)
   })
 
   it('a client that misbehaves in a loop does not fill the log', async () => {
@@ -501,21 +501,21 @@ describe('connection lifecycle', () => {
     server.handler.handled[0]!.connection.mute(3000)
     client.send(request(METADATA, 2))
     await server.clock.runFor(2999)
-    expect(client.answers()).toEqual([1])
+    expect(client.responseIds()).toEqual([1])
     await server.clock.runFor(1)
-    expect(client.answers()).toEqual([1, 2])
+    expect(client.responseIds()).toEqual([1, 2])
   })
 
   it('sends the last response before it closes', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => {
-      each.respond([answerTo(each, 500_000)])
+      each.respond([responseTo(each, 500_000)])
       each.connection.closeAfterSending({ kind: 'refused', detail: 'test' })
     }
     client.send(request(METADATA, 1), request(METADATA, 2))
     await server.clock.runFor(10)
-    expect(client.answers()).toEqual([1])
+    expect(client.responseIds()).toEqual([1])
     expect(client.closed).toBe(true)
   })
 
@@ -525,7 +525,7 @@ describe('connection lifecycle', () => {
     client.transport.pause()
     let sent = 0
     server.handler.onRequest = (each) => {
-      each.respond([answerTo(each, 500_000)], () => sent++)
+      each.respond([responseTo(each, 500_000)], () => sent++)
       each.connection.closeAfterSending({ kind: 'refused', detail: 'test' })
     }
     client.send(request(METADATA, 1))
@@ -542,7 +542,7 @@ describe('connection lifecycle', () => {
     const busy = await server.connect()
     const stuck = await server.connect()
     server.handler.onRequest = (each) => {
-      if (each.correlationId !== 9) server.clock.schedule(500, () => each.respond([answerTo(each)]))
+      if (each.correlationId !== 9) server.clock.schedule(500, () => each.respond([responseTo(each)]))
     }
     busy.send(request(FETCH, 1), request(METADATA, 2))
     stuck.send(request(FETCH, 9))
@@ -550,7 +550,7 @@ describe('connection lifecycle', () => {
     const drained = server.listener.drain(2000)
     await server.clock.runFor(600)
     expect([idle.closed, busy.closed, stuck.closed]).toEqual([true, true, false])
-    expect(busy.answers()).toEqual([1])
+    expect(busy.responseIds()).toEqual([1])
     await server.clock.drive(drained)
     await server.clock.settle()
     expect(stuck.closed).toBe(true)
@@ -562,7 +562,7 @@ describe('number of connections', () => {
   it('above the limit, the connection with the longest idle time is closed. If none is idle, the new one is refused', async () => {
     const server = await TestServer.start({}, { maxConnections: 2 })
     server.handler.onRequest = (each) => {
-      if (each.apiKey === METADATA) each.respond([answerTo(each)])
+      if (each.apiKey === METADATA) each.respond([responseTo(each)])
     }
     const first = await server.connect()
     await server.clock.runFor(10)

@@ -81,7 +81,7 @@ export function sql(command: Command): void {
 
 function addServer(parent: Command): void {
   withRegistry(withCluster(parent.command('server')))
-    .description('keeps persistent queries running, and answers the REST API of ksqlDB')
+    .description('keeps persistent queries running, and serves the REST API of ksqlDB')
     .option('--port <port>', 'port of the server', port, SQL_PORT)
     .option('--host <address>', 'the address of the server; other machines need a cluster with SASL', '127.0.0.1')
     .option('--advertised-url <url>', 'where the other SQL servers reach this one')

@@ -48,7 +48,7 @@ export const retriesAreDeduplicated: Checker = {
       )
       .map(
         ({ topicPartition, error, records }) =>
-          `${nameOf(topicPartition)} answers a repetition of ${records[0]!.id} with ${error}`,
+          `${nameOf(topicPartition)} responds to a retry of ${records[0]!.id} with ${error}`,
       )
   },
 }

@@ -67,13 +67,13 @@ export class Admin {
       ],
       timeoutMs: 10_000,
     })
-    let unanswered = 0
+    let inFlight = 0
     let existed = false
     await this.#retryUntilDefinite(op, async () => {
-      unanswered++
+      inFlight++
       const types = { request: CreateTopicsRequestType, response: CreateTopicsResponseType }
       const { response, version, broker } = await this.#client.call(types, 2, () => request)
-      unanswered--
+      inFlight--
       op.broker = broker
       const [created] = response.topics
       if (created!.errorCode === ErrorCode.NONE && version >= 7) op.topicId = created!.topicId
@@ -81,7 +81,7 @@ export class Admin {
       existed = created!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
       return existed ? ErrorCode.NONE : created!.errorCode
     })
-    if (unanswered > 0) op.hasInFlightRequest = true
+    if (inFlight > 0) op.hasInFlightRequest = true
     while (op.topicId === '') {
       const listed = await this.listTopics(false)
       for (const [topicId, shown] of listed.listedTopics) {

@@ -38,7 +38,7 @@ export interface ClientOptions<Names extends CommonEvents> {
   readonly tracing?: boolean
   /** Called before each request. */
   readonly onRequest?: ChannelHooks['onRequest']
-  /** Called after each answered request. */
+  /** Called after each response. */
   readonly onExchange?: (exchange: Exchange) => void
 }
 

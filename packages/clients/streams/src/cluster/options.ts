@@ -35,7 +35,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly stateDir?: string
   /**
    * `host:port` where the other processes of the application reach the `queryHandler` of this one. They need it to
-   * answer queries about the keys of this process.
+   * serve queries about the keys of this process.
    */
   readonly applicationServer?: string
   /**

@@ -4,7 +4,7 @@
  *
  * | session id, epoch in the request | meaning |
  * | --- | --- |
- * | any, -1 | close the session, and answer this request without a session |
+ * | any, -1 | close the session, and serve this request without a session |
  * | 0, 0 (or id, 0) | close the old session, open a new one with the partitions of this request |
  * | id, n | the n-th incremental request: change the session, then read its partitions that may have changed |
  */

@@ -6,7 +6,7 @@
  * - Each partition gets one batch of magic 2. The log checks the batch. Each partition has its own result, so the
  *   others are stored even if a topic is unknown or a batch is invalid.
  * - acks=0 gets no response, and an error closes the connection. The next request of the connection waits until the
- *   records are stored, unless it is also a Produce request. acks=1 is answered when the leader has stored the batch,
+ *   records are stored, unless it is also a Produce request. acks=1 completes when the leader has stored the batch,
  *   acks=-1 when the batch is committed. Other values get the error INVALID_REQUIRED_ACKS.
  * - If this takes longer than the request's timeout, the response is REQUEST_TIMED_OUT. The batch stays in the log.
  * - v13 names topics by id. Since v10 a response with NOT_LEADER_OR_FOLLOWER has the new leader.

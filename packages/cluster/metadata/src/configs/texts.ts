@@ -256,7 +256,7 @@ remote.storage.enable: Whether old segments of the topic are kept in remote stor
 replica.alter.log.dirs.io.max.bytes.per.second: The maximum number of bytes per second that this broker moves between its log directories.
 replica.fetch.backoff.ms: The wait, in milliseconds, before a follower tries again after a failed fetch.
 replica.fetch.max.bytes: The maximum number of bytes of one partition that a follower asks for at a time; a larger first batch is still returned.
-replica.fetch.min.bytes: The minimum number of bytes for which a leader answers a follower before replica.fetch.wait.max.ms is over.
+replica.fetch.min.bytes: The minimum number of bytes for which a leader responds to a follower before replica.fetch.wait.max.ms is over.
 replica.fetch.response.max.bytes: The maximum number of bytes of all partitions that a follower asks for at a time.
 replica.fetch.wait.max.ms: The maximum time, in milliseconds, that a leader lets a follower wait for new records.
 replica.high.watermark.checkpoint.interval.ms: The interval between writes of the high watermark checkpoint, in milliseconds.

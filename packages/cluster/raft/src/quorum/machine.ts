@@ -212,7 +212,7 @@ function onResponse(core: Core, id: number, response: RaftResponse): void {
 }
 
 function refusalText({ options }: Core, from: number, api: RaftApi, errorCode: number): string {
-  if (errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID) return `node ${from} answered ${api} with error ${errorCode}`
+  if (errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID) return `node ${from} responded to ${api} with error ${errorCode}`
   return `another controller belongs to another cluster. This node has cluster id ${options.clusterId}: compare it with meta.properties of the other controllers`
 }
 

@@ -81,7 +81,7 @@ export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf
 export function abandonUnreachableVoter(core: Core, nodeId: number): void {
   const { role } = core
   if (role.name !== 'Leader' || role.change?.voter?.id !== nodeId || role.change.offset !== null) return
-  const message = `Aborted add voter operation for ${nodeId} since it did not answer on the endpoint of the request`
+  const message = `Aborted add voter operation for ${nodeId} since it did not respond on the endpoint of the request`
   completeVoterChange(core, role, ErrorCode.REQUEST_TIMED_OUT, message)
 }
 

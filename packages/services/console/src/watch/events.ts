@@ -46,7 +46,7 @@ function diffBrokers(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEv
   for (const id of now) if (!then.has(id)) add('broker', String(id), 'started')
   for (const id of now) {
     if (after.unresponsiveBrokers.has(id) === before.unresponsiveBrokers.has(id)) continue
-    add('broker', String(id), after.unresponsiveBrokers.has(id) ? 'stopped answering' : 'responds again')
+    add('broker', String(id), after.unresponsiveBrokers.has(id) ? 'stopped responding' : 'responds again')
   }
 }
 
