@@ -141,10 +141,27 @@ class Mapper {
     if ((type ?? 'object') === 'object' && valuesOf(parts, 'properties').some(isObject))
       return this.#structOf(parts, variants, type === undefined)
     const typeAt = (keyword: string): DataType => this.typeOf(valuesOf(parts, keyword), valuesOf(variants, keyword))
-    if (type === 'object') return { kind: 'map', keys: { kind: 'string' }, values: typeAt('additionalProperties') }
-    if (type === 'array') return { kind: 'array', items: typeAt('items'), isMap: hint === 'map' }
+    if (type === 'object') {
+      const patterns = valuesOf(parts, 'patternProperties')
+        .flatMap(entriesOf)
+        .map(([, schema]) => schema)
+      return { kind: 'map', keys: { kind: 'string' }, values: this.#widen(typeAt('additionalProperties'), patterns) }
+    }
+    if (type === 'array') {
+      const prefix = valuesOf(parts, 'prefixItems').flatMap(listOf)
+      return { kind: 'array', items: this.#widen(typeAt('items'), prefix), isMap: hint === 'map' }
+    }
     const kind = (BY_HINT.get(hint) as PrimitiveType | undefined) ?? BY_TYPE.get(type)
     return kind === undefined ? ANY : { kind }
+  }
+
+  /** The element type of a collection in which some elements follow one of `exceptions` instead of `type`. */
+  #widen(type: DataType, exceptions: readonly unknown[]): DataType {
+    if (type === ANY || exceptions.length === 0 || this.#inference === 'inline') return type
+    const others = exceptions.filter((schema) => schema !== false).map((schema) => this.typeOf([schema]))
+    const structures = new Set([type, ...others].map((each) => sortedJson({ ...each, annotations: {} })))
+    if (structures.size > 1) return ANY
+    return annotate(type, { optional: others.some((other) => other.annotations?.optional === true) || null })
   }
 
   #structOf(parts: readonly JsonObject[], variants: readonly JsonObject[], isPartial: boolean): DataType {
@@ -226,6 +243,7 @@ function typeNames({ type, enum: values, const: constant }: JsonObject): readonl
   const numeric = allowed.every((value) => numberOf(value) === null || isInt64(value)) ? 'integer' : 'number'
   return allowed.map((value) => {
     if (value === null) return 'null'
+    if (Array.isArray(value)) return 'array'
     return numberOf(value) === null ? typeof value : numeric
   })
 }
@@ -235,8 +253,11 @@ function isInt64(value: unknown): boolean {
   return integer !== null && integer >= -(2 ** 63) && integer < 2 ** 63
 }
 
+/** The type of the first value, unless the values have several types. */
 function firstEnumType({ enum: values }: JsonObject): readonly unknown[] {
-  return Array.isArray(values) ? [typeof values[0]] : []
+  if (!Array.isArray(values)) return []
+  const types = commonTypes([typeNames({ enum: values })])
+  return types.length > 1 ? types : [typeof values[0]]
 }
 
 function logicalOf(title: unknown, parameters: unknown): DataType['logical'] {

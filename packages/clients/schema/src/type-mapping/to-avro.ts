@@ -12,6 +12,7 @@ import {
   type SchemaType,
   UNION,
 } from './connect-schema.ts'
+import { Layouts, TypeNames } from './type-names.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -49,7 +50,9 @@ export function toAvroSchema(schema: Schema, options: AvroOptions): string {
 }
 
 class Writer {
-  readonly #names = new Set<string>()
+  readonly #layouts = new Layouts()
+  readonly #recordNames = new TypeNames()
+  readonly #enumAndFixedNames = new Set<string>()
   readonly #options: AvroOptions
   #unnamedCount = 0
 
@@ -81,8 +84,8 @@ class Writer {
     const size = parameters[FIXED_SIZE]
     const name = size === undefined ? parameters[ENUM] : validName(branch)
     if (name === undefined) return null
-    if (this.#names.has(name)) return name
-    this.#names.add(name)
+    if (this.#enumAndFixedNames.has(name)) return name
+    this.#enumAndFixedNames.add(name)
     if (size !== undefined) {
       return { type: 'fixed', ...splitName(name), size: Number(size), ...decimalProps(schema), ...this.#props(schema) }
     }
@@ -110,10 +113,10 @@ class Writer {
   }
 
   #record(schema: Schema): unknown {
-    const name = validName(schema.name ?? this.#newName(DEFAULT_RECORD_NAME))
+    const preferred = validName(schema.name ?? this.#newName(DEFAULT_RECORD_NAME))
+    const { name, isNew } = this.#recordNames.assign(preferred, this.#layouts.idOf(schema.fields!))
     // A second definition of the same name is not allowed.
-    if (this.#names.has(name)) return name
-    this.#names.add(name)
+    if (!isNew) return name
     const fields = schema.fields!.map((field) => this.#field(field.name, field.schema))
     return { type: 'record', ...splitName(name), fields, ...this.#props(schema) }
   }

@@ -1,8 +1,10 @@
 /** Connect's schemas as Protobuf, in the form of Confluent's converter. */
 import { namespaceOf, shortName } from '../avro/types.ts'
+import { TYPES } from '../protobuf/descriptor.ts'
 import type { TimeKind } from '../times.ts'
 import { entryFields, type Field, LogicalType, type Schema, type SchemaType } from './connect-schema.ts'
 import { validName } from './to-avro.ts'
+import { Layouts, TypeNames } from './type-names.ts'
 
 /** How a field represents null. With `lost`, it reads back as 0 or as an empty string. */
 export type Nulls = 'lost' | 'optional' | 'wrapper'
@@ -12,6 +14,15 @@ interface ProtobufOptions {
   /** Writes `map<string, V>` instead of repeated entries. All keys must be strings then. */
   readonly hasNativeMaps?: boolean
 }
+
+/** The message definitions of a file, or those nested in a message. */
+interface Scope {
+  readonly names: TypeNames
+  readonly lines: string[]
+}
+
+/** A field declaration that begins with one of these words does not refer to a message of that name. */
+const KEYWORDS = [...TYPES, ...'extend extensions map oneof option optional repeated required reserved'.split(' ')]
 
 /** The type of Protobuf, and the message that wraps it. */
 const PRIMITIVE_TYPES: Readonly<Partial<Record<SchemaType, readonly [string, string]>>> = {
@@ -49,7 +60,7 @@ export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { te
       : { type: 'struct', name: wrapper, fields: [{ name: 'value', schema: { ...schema, optional: false } }] }
   const file = new ProtoFile(options)
   const lines: string[] = []
-  const name = file.type(root, lines)
+  const name = file.type(root, { names: new TypeNames(), lines })
   const packageName = namespaceOf(validName(root.name ?? ''))
   const imports = [...file.imports].sort().map((path) => `import "${path}";`)
   return {
@@ -63,14 +74,15 @@ export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { te
 class ProtoFile {
   readonly imports = new Set<string>()
   readonly #options: ProtobufOptions
+  readonly #layouts = new Layouts()
   #unnamedCount = 0
 
   constructor(options: ProtobufOptions) {
     this.#options = options
   }
 
-  /** Returns the name of the type, and adds the messages that it needs to `lines`. */
-  type(schema: Schema, lines: string[]): string {
+  /** Returns the name of the type, and adds the messages that it needs to `scope`. */
+  type(schema: Schema, scope: Scope): string {
     const logical = WELL_KNOWN.find(({ kind }) => LogicalType[kind] === schema.name)
     if (logical !== undefined) {
       this.imports.add(logical.file)
@@ -80,7 +92,7 @@ class ProtoFile {
       return this.#message(
         shortName(validName(schema.name ?? `ConnectDefault${++this.#unnamedCount}`)),
         schema.fields!,
-        lines,
+        scope,
       )
     const simple = PRIMITIVE_TYPES[schema.type]
     if (simple === undefined)
@@ -90,26 +102,30 @@ class ProtoFile {
     return `.google.protobuf.${simple[1]}`
   }
 
-  #message(name: string, fields: readonly Field[], lines: string[]): string {
-    const nested: string[] = []
+  #message(preferredName: string, fields: readonly Field[], scope: Scope): string {
+    const fieldNames = fields.map((field) => field.name)
+    const invalid = fieldNames.find((fieldName) => !/^[A-Za-z_]\w*$/.test(fieldName))
+    if (invalid !== undefined) throw new RangeError(`"${invalid}" is not a valid Protobuf field name. Rename the field`)
+    // Fields and nested messages share one namespace.
+    const nested: Scope = { names: new TypeNames([...KEYWORDS, ...fieldNames]), lines: [] }
     const own = fields.map(
       (field, index) =>
         `${this.#field(field.schema, nested)} ${field.name} = ${index + 1}${this.#fieldMeta(field.schema)};`,
     )
     // Two fields may have the same struct, as `before` and `after` of a change.
-    if (!lines.includes(`message ${name} {`))
-      lines.push(`message ${name} {`, ...[...own, ...nested].map((line) => `  ${line}`), '}')
+    const { name, isNew } = scope.names.assign(preferredName, this.#layouts.idOf(fields))
+    if (isNew) scope.lines.push(`message ${name} {`, ...[...own, ...nested.lines].map((line) => `  ${line}`), '}')
     return name
   }
 
   /** The type with its label. */
-  #field(schema: Schema, lines: string[]): string {
-    if (schema.type === 'array') return `repeated ${this.type(schema.items!, lines)}`
+  #field(schema: Schema, scope: Scope): string {
+    if (schema.type === 'array') return `repeated ${this.type(schema.items!, scope)}`
     if (schema.type === 'map') {
-      if (this.#options.hasNativeMaps === true) return `map<string, ${this.type(schema.values!, lines)}>`
-      return `repeated ${this.#message(`ConnectDefault${++this.#unnamedCount}Entry`, entryFields(schema), lines)}`
+      if (this.#options.hasNativeMaps === true) return `map<string, ${this.type(schema.values!, scope)}>`
+      return `repeated ${this.#message(`ConnectDefault${++this.#unnamedCount}Entry`, entryFields(schema), scope)}`
     }
-    const name = this.type(schema, lines)
+    const name = this.type(schema, scope)
     return schema.optional === true && this.#options.nulls === 'optional' ? `optional ${name}` : name
   }
 

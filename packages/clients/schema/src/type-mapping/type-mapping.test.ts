@@ -49,6 +49,9 @@ it.each<[object, string]>([
   [{ allOf: [BASE, { anyOf: [EXTRA, { required: ['b'] }] }] }, 'any'],
   [{ enum: [null, 'a'] }, 'string?'],
   [{ enum: ['a', 1] }, 'any'],
+  [{ enum: [[1], [2]] }, '[any]'],
+  [{ type: 'array', prefixItems: [{ type: 'number' }], items: { type: 'integer' } }, '[any]'],
+  [{ type: 'array', prefixItems: [{ type: ['integer', 'null'] }], items: { type: 'integer' } }, '[int64?]'],
   [{ type: 'integer', title: 'org.apache.kafka.connect.data.Date' }, 'date'],
 ])('maps the JSON Schema %j', (schema, expected) => {
   expect(json({ ...schema, $defs })).toBe(expected)

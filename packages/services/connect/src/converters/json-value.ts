@@ -88,8 +88,8 @@ function mapToJson(schema: Schema, value: unknown, options: JsonOptions): unknow
 }
 
 /**
- * Reads a value. `json` comes from `parseJson`. With `keepsNull`, a default replaces only a missing field, not an
- * explicit null that the schema allows.
+ * Reads a value. `json` comes from `parseJson`. With `keepsNull`, an optional value that is null or missing stays
+ * null even if its schema has a default.
  */
 export function fromJson(schema: Schema | null, json: unknown, keepsNull = false): unknown {
   if ((json ?? null) === null && keepsNull && schema?.optional === true) return null

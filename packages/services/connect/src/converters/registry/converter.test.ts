@@ -230,3 +230,42 @@ describe('AvroConverter', () => {
     await expect(avro.fromBytes('t', Buffer.from('000000000100', 'hex'))).rejects.toThrow('more than 200000 types')
   })
 })
+
+describe.each([AVRO, JSON_SCHEMA, PROTOBUF])('name conflicts in %s', (name) => {
+  const wide = (fullName: string) => struct({ id: { type: 'int32' }, city: { type: 'string' } }, { name: fullName })
+  const price = (scale: number) => struct({ amount: decimalSchema(scale) }, { name: 'Price' })
+  const b = { id: 2, city: 'Oslo' }
+
+  it.each([
+    ['in two namespaces', struct({ a: ROW, b: wide('crm.Row') }), { a: { id: 1 }, b }],
+    ['with different fields', struct({ a: ROW, b: wide('shop.Row'), c: wide('shop.Row') }), { a: { id: 1 }, b, c: b }],
+    ['with different scales', struct({ a: price(2), b: price(4) }), { a: { amount: '1.50' }, b: { amount: '1.5000' } }],
+    ['named like their parent', struct({ a: ROW }, { name: 'shop.Row' }), { a: { id: 1 } }],
+    ['named like their field', struct({ address: wide('address') }), { address: b }],
+    ['named like a keyword', struct({ b: wide('shop.option') }), { b }],
+  ])('keeps the values of structs %s', async (_, schema, value) => {
+    const one = converter(name, (await startRegistry()).url)
+    expect((await one.fromBytes('t', await one.toBytes('t', { schema, value }))).value).toEqual(value)
+  })
+})
+
+it.each([' city', 'a = 9; string b', 'zip-code'])('rejects the Protobuf field name "%s"', async (field) => {
+  const one = converter(PROTOBUF, (await startRegistry()).url)
+  const data = { schema: struct({ [field]: { type: 'string' } }), value: { [field]: 'x' } }
+  await expect(async () => await one.toBytes('t', data)).rejects.toThrow('not a valid Protobuf field name')
+})
+
+it.each<[object, unknown]>([
+  [{ enum: ['auto', 1] }, 1],
+  [{ type: 'integer', default: '' }, 1],
+  [{ type: 'object', properties: { a: { type: 'string' } }, required: ['a'], default: {} }, { a: 'x' }],
+  [{ type: 'array', prefixItems: [{ type: 'string' }], items: { type: 'integer' } }, ['a', 1]],
+  [
+    { type: 'object', patternProperties: { '^n': { type: 'integer' } }, additionalProperties: { type: 'string' } },
+    { n: 1, s: 'a' },
+  ],
+])('reads a valid value of the JSON Schema %j', async (schema, value) => {
+  const { url } = await startRegistry({ schemaType: 'JSON', schema: JSON.stringify(schema) })
+  const bytes = Buffer.concat([Buffer.from([0, 0, 0, 0, 1]), Buffer.from(JSON.stringify(value))])
+  expect((await converter(JSON_SCHEMA, url).fromBytes('t', bytes)).value).toEqual(value)
+})

@@ -6,12 +6,13 @@ import { fromJsonSchema, toJsonSchema } from '@ottla/schema/type-mapping'
 import { boolean, string } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
+import { DataError } from '../../errors.ts'
 import type { ConverterType } from '../converter.ts'
 import { fromJson, type JsonOptions, toJson } from '../json-value.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
 import { otherJsonSchemaSettings } from './other-settings.ts'
-import { MAX_TYPES, typedOf, UnsupportedTypeError } from './typed.ts'
+import { MAX_TYPES, typedOf } from './typed.ts'
 
 const jsonSchemaConfig = {
   ...registryConfig,
@@ -63,7 +64,8 @@ function connectSchemaOf({ document }: JsonSchema): Schema | null {
     const type = fromJsonSchema(document, MAX_TYPES, 'conservative')
     return typedOf(type, ({ schema }) => ({ schema, read: (json) => fromJson(schema, json) })).schema
   } catch (error) {
-    if (error instanceof UnsupportedTypeError) return null
+    // This includes a default that does not match its type, which JSON Schema allows.
+    if (error instanceof DataError) return null
     throw error
   }
 }

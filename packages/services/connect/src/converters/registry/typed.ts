@@ -15,9 +15,6 @@ export interface Typed {
 /** Applies what is specific to a format, such as the representation of times. It sees every type, innermost first. */
 type Refine = (typed: Typed, type: DataType) => Typed
 
-/** Connect has no schema for a recursive type, or for JSON without a single type. */
-export class UnsupportedTypeError extends DataError {}
-
 export function typedOf(type: DataType, refine: Refine): Typed {
   const { default: fallback, ...annotations } = type.annotations ?? {}
   const plain = structureOf(type, refine)
@@ -31,7 +28,7 @@ export function typedOf(type: DataType, refine: Refine): Typed {
 
 function structureOf(type: DataType, refine: Refine): Typed {
   if (type.kind === 'any' || (type.kind === 'struct' && type.isPartial === true))
-    throw new UnsupportedTypeError('Connect does not support recursive schemas')
+    throw new DataError('Connect does not support recursive schemas')
   if (type.kind === 'struct' || type.kind === 'union') return structOf(type, refine)
   if (type.kind === 'array') return arrayOf(typedOf(type.items, refine), type.isMap)
   if (type.kind === 'null') return { schema: { type: 'string', optional: true }, read: () => null }
