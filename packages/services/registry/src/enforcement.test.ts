@@ -19,8 +19,8 @@ const DELETE_RULE = {
   value: JSON.stringify({ subject: 'orders-value', version: 1 }),
 }
 
-async function enforceOrders(config: Record<string, string> = {}) {
-  const cluster = await startKafka({ topics: ['orders', 'payments', SCHEMAS_TOPIC], config })
+async function enforceOrders(config: Record<string, string> = {}, partitions = 1) {
+  const cluster = await startKafka({ topics: ['orders', 'payments', { name: SCHEMAS_TOPIC, partitions }], config })
   const kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
   onTestFinished(async () => {
     await kafka.close()
@@ -76,20 +76,37 @@ it('replaces the rules when the schema topic is recreated, and fails closed for 
   expect(await sendGarbage('orders')).toBe('accepted')
 })
 
-it('requires ALTER_CONFIGS to delete a rule that an open transaction still hides', async () => {
-  const { kafka, transactional, sendGarbage } = await enforceOrders({
-    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    'allow.everyone.if.no.acl.found': 'true',
-  })
-  const { acls } = kafka.admin()
-  await transactional.transact(async (transaction) => {
-    await transaction.send(SCHEMAS_TOPIC, { key: '{"keytype":"NOOP","magic":0}', value: null })
-    await kafka.producer().send(SCHEMAS_TOPIC, rule('payments', 2))
-    await acls.create({ resource: 'topic', name: 'payments', principal: 'User:ANONYMOUS', operation: 'write' })
-    await expect.poll(() => acls.list(), WAIT).toHaveLength(1)
-    const tombstone = { key: rule('payments', 2).key, value: null }
-    const deletion = kafka.producer({ deliveryTimeoutMs: 500 }).send(SCHEMAS_TOPIC, tombstone)
-    await expect(deletion).rejects.toThrow('cannot read the newest schemas')
-  })
-  await expect.poll(() => sendGarbage('payments'), WAIT).toBe('INVALID_RECORD')
+it.each([0, 1])(
+  'requires ALTER_CONFIGS to delete a rule that an open transaction hides in partition %i',
+  async (partition) => {
+    const { kafka, transactional, sendGarbage } = await enforceOrders(
+      {
+        'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'allow.everyone.if.no.acl.found': 'true',
+      },
+      partition + 1,
+    )
+    const { acls } = kafka.admin()
+    await transactional.transact(async (transaction) => {
+      await transaction.send(SCHEMAS_TOPIC, { key: '{"keytype":"NOOP","magic":0}', value: null, partition })
+      await kafka.producer().send(SCHEMAS_TOPIC, { ...rule('payments', 2), partition })
+      await acls.create({ resource: 'topic', name: 'payments', principal: 'User:ANONYMOUS', operation: 'write' })
+      await expect.poll(() => acls.list(), WAIT).toHaveLength(1)
+      const tombstone = { key: rule('payments', 2).key, value: null, partition }
+      const deletion = kafka.producer({ deliveryTimeoutMs: 500 }).send(SCHEMAS_TOPIC, tombstone)
+      await expect(deletion).rejects.toThrow('cannot read the newest schemas')
+    })
+    await expect.poll(() => sendGarbage('payments'), WAIT).toBe('INVALID_RECORD')
+  },
+)
+
+it('catches up with every partition of the schema topic before it refuses a record', async () => {
+  const { kafka } = await enforceOrders({}, 2)
+  const producer = kafka.producer()
+  const backlog = Array.from({ length: 50 }, () => ({ key: '{}', value: ' '.repeat(500_000) }))
+  await producer.sendBatch(
+    SCHEMAS_TOPIC,
+    [...backlog, rule('orders', 2)].map((one) => ({ ...one, partition: 1 })),
+  )
+  await expect(producer.send('orders', { value: Buffer.of(0, 0, 0, 0, 2, 0) })).resolves.toBeDefined()
 })

@@ -122,7 +122,7 @@ export class RecordChecks {
     if (this.#initialLoad !== null) await this.#initialLoad
     if (this.#isClosed) return new Map(batches.map(({ records }) => [records, RULES_UNAVAILABLE]))
     const rules = this.#rules
-    const position = this.#reader?.position(0)
+    const positions = this.#positions()
     const wasLoaded = this.#isLoaded
     const refused = await this.#checkBatches(batches)
     if (refused.size === 0 || !this.#isLoaded) return refused
@@ -136,7 +136,7 @@ export class RecordChecks {
     )
     await settledWithin(clock, CATCH_UP_TIMEOUT_MS, catchUp)
     if (!isCurrent) return new Map([...refused.keys()].map((records) => [records, RULES_UNAVAILABLE]))
-    const isUnchanged = wasLoaded && this.#rules === rules && this.#reader?.position(0) === position
+    const isUnchanged = wasLoaded && this.#rules === rules && this.#positions() === positions
     return isUnchanged ? refused : await this.#checkBatches(batches)
   }
 
@@ -218,17 +218,32 @@ export class RecordChecks {
    * but not yet visible. Only the leader accepts writes, so the local log is current.
    */
   #mayHaveUnreadRules(): boolean {
-    const partition = this.#options.replicas.findByName(this.#source!.topic, 0)
-    const log = typeof partition === 'number' ? null : partition.log
-    return !this.#isLoaded || (log !== null && log.lastStableOffset < log.highWatermark)
+    if (!this.#isLoaded) return true
+    return this.#partitions().some((index) => {
+      const partition = this.#options.replicas.findByName(this.#source!.topic, index)
+      const log = typeof partition === 'number' ? null : partition.log
+      return log !== null && log.lastStableOffset < log.highWatermark
+    })
+  }
+
+  #partitions(): number[] {
+    const topic = this.#source && this.#options.metadata.image.topics.topic(this.#source.topic)
+    return [...(topic?.partitions.keys() ?? [])]
+  }
+
+  #positions(): string {
+    return this.#partitions()
+      .map((index) => this.#reader?.position(index) ?? 0)
+      .join()
   }
 
   async #catchUp(): Promise<void> {
     const reader = this.#reader
     if (reader === null) return
-    const end = await reader.lastStableOffset(0)
+    const partitions = this.#partitions()
+    const ends = await Promise.all(partitions.map((index) => reader.lastStableOffset(index)))
     const isReplaced = (): boolean => this.#isClosed || this.#reader !== reader
-    while (!isReplaced() && reader.position(0) < end) {
+    while (!isReplaced() && partitions.some((index, at) => reader.position(index) < ends[at]!)) {
       await new Promise<void>((resolve) => this.#progressWaiters.push(resolve))
     }
     if (isReplaced()) throw new Error('the reader of the schema topic was closed')
