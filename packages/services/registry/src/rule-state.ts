@@ -18,7 +18,9 @@ const MIB = 1024 * 1024
 const MAX_VALUE_LENGTH = 2 * MIB
 const MAX_REQUIRED_BYTES = 128 * MIB
 const MAX_OTHER_BYTES = 64 * MIB
-const MAX_REFERENCED_SUBJECTS = 100_000
+/** Once all enforced subjects together have this many dependencies, each gets only its guaranteed number. */
+const MAX_DEPENDENCIES = 100_000
+const GUARANTEED_DEPENDENCIES = 100
 const MAX_VERSIONS = 10_000
 
 export interface CachedVersion extends Version {
@@ -36,6 +38,8 @@ export function ruleOf(version: CachedVersion | undefined): 'id' | 'value' | nul
 
 interface RequiredSubject {
   bytes: number
+  /** The enforced subjects that need this one, each of which is charged for all of it. */
+  readonly roots: Set<string>
   /** The live versions that could not be kept. */
   readonly lost: Set<number>
 }
@@ -47,6 +51,8 @@ export class RuleState {
   readonly enforced: Set<string> = new Set()
   readonly #required = new Map<string, RequiredSubject>()
   readonly #onChange: (subject: string) => void
+  readonly #dependencyCounts = new Map<string, number>()
+  #totalDependencies = 0
   #requiredBytes = 0
   #otherBytes = 0
   #hasSkipped = false
@@ -55,7 +61,8 @@ export class RuleState {
   /** The subjects that `previous` required are kept from their first record on. */
   constructor(onChange: (subject: string) => void, previous?: RuleState) {
     this.#onChange = onChange
-    if (previous !== undefined) for (const subject of previous.#required.keys()) this.#require(subject)
+    if (previous === undefined) return
+    for (const [subject, { roots }] of previous.#required) for (const root of roots) this.#require(root, [subject])
   }
 
   /** True if versions may have been skipped before their subject became required. */
@@ -113,7 +120,8 @@ export class RuleState {
     this.subjects.set(subject, versions.set(version, parsed))
     this.#charge(subject, parsed.bytes)
     if (!isRequired) return
-    for (const name of this.#referencesOf(parsed)) this.#require(name)
+    const references = referencesOf(parsed)
+    for (const root of this.#required.get(subject)!.roots) this.#require(root, references)
     if (versions.size > MAX_VERSIONS) this.#evictOldest(subject)
     this.#shrink()
   }
@@ -139,37 +147,67 @@ export class RuleState {
   #enforce(subject: string): void {
     if (topicOf(subject) === null) return
     this.enforced.add(subject)
-    this.#require(subject)
+    this.#require(subject, [subject])
   }
 
-  #require(root: string): void {
-    const pending = new Set([root])
+  #require(root: string, subjects: readonly string[]): void {
+    const pending = new Set(subjects)
     for (const subject of pending) {
-      if (this.#required.has(subject)) continue
-      this.#required.set(subject, { bytes: 0, lost: new Set() })
-      this.#needsReplay ||= this.#hasSkipped
-      for (const version of this.subjects.get(subject)?.values() ?? []) {
-        this.#otherBytes -= version.bytes
-        this.#charge(subject, version.bytes)
-        for (const name of this.#referencesOf(version)) pending.add(name)
+      if (this.#required.get(subject)?.roots.has(root) === true) continue
+      if (subject !== root && !this.#admitDependency(root)) return
+      const { roots } = this.#required.get(subject) ?? this.#promote(subject)
+      roots.add(root)
+      for (const version of this.subjects.get(subject)?.values() ?? [])
+        for (const name of referencesOf(version)) pending.add(name)
+    }
+  }
+
+  #admitDependency(root: string): boolean {
+    const count = this.#dependencyCounts.get(root) ?? 0
+    if (count >= GUARANTEED_DEPENDENCIES && this.#totalDependencies >= MAX_DEPENDENCIES) return false
+    this.#dependencyCounts.set(root, count + 1)
+    this.#totalDependencies++
+    return true
+  }
+
+  /** Moves a subject to the budget of required subjects. */
+  #promote(subject: string): RequiredSubject {
+    const required: RequiredSubject = { bytes: 0, roots: new Set(), lost: new Set() }
+    this.#required.set(subject, required)
+    this.#needsReplay ||= this.#hasSkipped
+    for (const { bytes } of this.subjects.get(subject)?.values() ?? []) {
+      this.#otherBytes -= bytes
+      this.#charge(subject, bytes)
+    }
+    return required
+  }
+
+  /**
+   * A subject ranks by the smallest enforced subject that needs it, counting references. So one that stays within its
+   * equal share of the budget loses nothing, whoever else refers to the same subjects.
+   */
+  #evictionOrder(): string[] {
+    const totals = new Map<string, number>()
+    for (const { bytes, roots } of this.#required.values())
+      for (const root of roots) totals.set(root, (totals.get(root) ?? 0) + bytes)
+    return Array.from(this.#required, ([subject, { bytes, roots }]) => ({
+      subject,
+      bytes,
+      rank: [...roots].reduce((least, root) => Math.min(least, totals.get(root)!), Infinity),
+    }))
+      .sort((a, b) => b.rank - a.rank || b.bytes - a.bytes)
+      .map(({ subject }) => subject)
+  }
+
+  #shrink(): void {
+    if (this.#requiredBytes <= MAX_REQUIRED_BYTES) return
+    const shrunk = new Set<string>()
+    for (const subject of this.#evictionOrder()) {
+      while (this.#requiredBytes > MAX_REQUIRED_BYTES && this.subjects.has(subject)) {
+        this.#evictOldest(subject)
+        shrunk.add(subject)
       }
     }
-  }
-
-  #referencesOf({ subject, references }: Version): string[] {
-    if (this.#required.size >= MAX_REFERENCED_SUBJECTS) return []
-    return references.map((one) => qualifySubject(parseSubject(subject).context, one.subject))
-  }
-
-  /** The largest subject pays, so a subject within its equal share of the budget never loses a version. */
-  #shrink(): void {
-    const shrunk = new Set<string>()
-    while (this.#requiredBytes > MAX_REQUIRED_BYTES) {
-      const [largest] = [...this.#required].reduce((one, other) => (other[1].bytes > one[1].bytes ? other : one))
-      this.#evictOldest(largest)
-      shrunk.add(largest)
-    }
-    if (shrunk.size === 0) return
     throw new Error(
       `this broker has no room for the oldest versions of ${[...shrunk].join(', ')}, and refuses their records. Delete schemas permanently`,
     )
@@ -183,6 +221,10 @@ export class RuleState {
       if (!deleted) this.#required.get(subject)!.lost.add(version)
     }
   }
+}
+
+function referencesOf({ subject, references }: Version): string[] {
+  return references.map((one) => qualifySubject(parseSubject(subject).context, one.subject))
 }
 
 function parseVersion(subject: string, version: number, text: string, timestamp: number): CachedVersion {
