@@ -167,3 +167,20 @@ it('keeps decrypted keys and values out of the spans of a consumer', async () =>
   expect(spans.map(({ attributes }) => attributes['error.type'])).toEqual(['RangeError', 'RangeError'])
   expect(JSON.stringify(spans)).not.toContain('plaintext')
 })
+
+it('keeps a key out of the spans of a producer if its serde encrypts it, or fails first', async () => {
+  const key: Serde<string> = {
+    async serialize(text, location) {
+      await Promise.resolve()
+      if (text === 'refused') throw new Error('no registry')
+      if (text === 'secret') location.encryption?.encrypted(location, { isPayload: true, encrypted: [], plain: [] })
+      return 'bytes'
+    },
+    deserialize: String,
+  }
+  const producer = kafka.producer()
+  for (const text of ['public', 'refused', 'secret'])
+    await producer.send(topic('keyed', { key, value: string() }), { key: text, value: 'v' }).catch(() => {})
+  const keys = named('send keyed').map(({ attributes }) => attributes['messaging.kafka.message.key'])
+  expect(keys).toEqual(['public', undefined, undefined])
+})

@@ -1,4 +1,4 @@
-import { option, type RegistryConnection, untilAborted } from '@ottla/base'
+import { type EncryptionObserver, option, untilAborted } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
 import { NO_HEADERS } from '../consumer/record.ts'
 import { abortedError } from '../engine/deadline.ts'
@@ -194,13 +194,16 @@ export class Producer {
     for (const name in options) if (!(name in SEND_OPTIONS)) checkOptions('`send`', options, SEND_OPTIONS)
     if (!this.#spans.isActive) return this.#enqueue(topic, records, options)
     const name = typeof topic === 'string' ? topic : topic.name
-    return this.#spans.send(name, records, this.#tracesOnlyAdopted, (traced) => this.#enqueue(topic, traced, options))
+    return this.#spans.send(name, records, this.#tracesOnlyAdopted, (traced, encryption) =>
+      this.#enqueue(topic, traced, options, encryption),
+    )
   }
 
   #enqueue<K, V>(
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
     { compression }: RecordOptions = {},
+    encryption?: EncryptionObserver,
   ): Promise<RecordMetadata[]> {
     if (this.#closed || this.#engine.closed) return Promise.reject(new KafkaError('CLOSED', 'this producer was closed'))
     if (records.length === 0) return Promise.resolve([])
@@ -212,7 +215,7 @@ export class Producer {
     }
     const codec = compression === undefined ? this.#settings.codec : codecOf(compression)
     const pendingSend = new PendingSend(records.length, codec, this.#engine.world.clock.monotonic())
-    const encoded = this.#encode(topic, records)
+    const encoded = this.#encode(topic, records, encryption)
     if (Array.isArray(encoded)) queue.add({ records: encoded, pendingSend })
     else this.#addWhenSerialized(queue, encoded as Promise<QueuedRecord[]>, pendingSend)
     return pendingSend.promise
@@ -237,9 +240,10 @@ export class Producer {
   #encode<K, V>(
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
+    encryption: EncryptionObserver | undefined,
   ): QueuedRecord[] | Promise<QueuedRecord[]> {
     const now = this.#engine.world.clock.now()
-    const { registry } = this.#engine.options
+    const context = { registry: this.#engine.options.registry, encryption }
     const encodedRecords: QueuedRecord[] = []
     const pendingSerializations: (() => Promise<unknown>)[] = []
     for (const record of records) {
@@ -249,8 +253,8 @@ export class Producer {
         throw invalid(`\`timestamp\` must be a number of ms since 1970, but is ${String(timestamp)}.`)
       }
       const headers = record.headers === undefined || record.headers === NO_HEADERS ? [] : headersOf(record.headers)
-      const key = encode(topic, 'key', record.key ?? null, headers, registry)
-      const value = encode(topic, 'value', record.value, headers, registry)
+      const key = encode(topic, 'key', record.key ?? null, headers, context)
+      const value = encode(topic, 'value', record.value, headers, context)
       const one = { key, value, headers, partition, timestamp }
       encodedRecords.push(one as QueuedRecord)
       if (key instanceof Promise) pendingSerializations.push(async () => Object.assign(one, { key: await key }))
@@ -275,7 +279,7 @@ function encode<K, V>(
   part: SerdeContext['part'],
   value: K | V | null,
   headers: HeaderList,
-  registry: RegistryConnection | undefined,
+  { registry, encryption }: Pick<SerdeContext, 'registry' | 'encryption'>,
 ): Encoded | null | Promise<Encoded | null> {
   if (value === null) return null
   if (value === undefined) throw invalid('a record needs a `value`. For a tombstone, use `value: null`.')
@@ -291,6 +295,7 @@ function encode<K, V>(
     topic: topic.name,
     part,
     registry,
+    encryption,
     addHeader: (name, one) => void headers.push(header(name, one)),
   })
   if (isEncoded(result)) return result

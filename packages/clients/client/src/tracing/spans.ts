@@ -1,4 +1,5 @@
 /** The spans of producers and consumers, by OpenTelemetry's semantic conventions for messaging. */
+import type { EncryptionObserver } from '@ottla/base'
 import type { Engine } from '../engine/engine.ts'
 import { DEFAULT_CLIENT_ID } from '../engine/options.ts'
 import type { RecordMetadata } from '../producer/pending-send.ts'
@@ -162,7 +163,7 @@ export class Spans {
     topic: string,
     records: readonly R[],
     onlyAdopted: boolean,
-    send: (records: readonly R[]) => Promise<RecordMetadata[]>,
+    send: (records: readonly R[], encryption: EncryptionObserver) => Promise<RecordMetadata[]>,
   ): Promise<RecordMetadata[]> {
     const api = openTelemetry()!
     const active = api.context?.active() ?? ROOT_CONTEXT
@@ -170,13 +171,23 @@ export class Spans {
       const adopted = onlyAdopted ? contexts.get(record) : active
       if (adopted === undefined) return null
       const parent = spanIn(adopted) === undefined ? extract(api, record.headers, adopted) : adopted
-      return this.#start(api, 'send', topic, contentAttributes(record), parent, [])
+      return this.#start(api, 'send', topic, contentAttributes({ value: record.value }), parent, [])
     })
+    // Keys are added last, because only a serde that has finished can tell whether it encrypts them.
+    let hidesKeys = false
+    const encryption: EncryptionObserver = {
+      encrypted: ({ part }) => {
+        hidesKeys ||= part === 'key'
+      },
+      decrypted: () => {},
+    }
     try {
       const stored = await send(
         records.map((record, at) => (spans[at] ? { ...record, headers: spans[at].inject(record.headers) } : record)),
+        encryption,
       )
-      for (const [at, span] of spans.entries()) span?.end(positionAttributes(stored[at]!))
+      for (const [at, span] of spans.entries())
+        span?.end({ ...positionAttributes(stored[at]!), ...(hidesKeys ? {} : contentAttributes(records[at]!)) })
       return stored
     } catch (error) {
       for (const span of spans) span?.fail(error)
