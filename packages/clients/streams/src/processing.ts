@@ -74,6 +74,7 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
             '`processValues` cannot forward a record with another key: use `process`',
           )
         }
+        if (headers !== current.headers) context.headersChanged(current.headers, headers)
         context.forward({ key, value, timestamp, headers, origin: current.origin }, to)
       },
       getStateStore: (store) => openProcessorStore(context, store, () => current),

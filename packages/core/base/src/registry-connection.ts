@@ -37,6 +37,8 @@ export interface EncryptedFields {
   readonly isPayload: boolean
   readonly encrypted: readonly string[]
   readonly plain: readonly string[]
+  /** The plain fields that cannot hold a string or bytes. */
+  readonly scalar?: readonly string[]
 }
 
 /** Serdes call it for each key or value whose schema has encryption. */

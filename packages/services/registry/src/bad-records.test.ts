@@ -2,7 +2,7 @@
 import { CpuQuotas, readFailureCause } from '@ottla/base'
 import { topic } from '@ottla/client'
 import { SimClock } from '@ottla/io-sim'
-import { decodeValue, namedSchema, prefix, RecordDecoder, RegistryClient } from '@ottla/schema'
+import { decodeValue, namedSchema, personOf, prefix, RecordDecoder, RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { encryption, SECRET, startBench } from './contracts.test-support.ts'
@@ -96,7 +96,7 @@ it('a lagging replica catches up before it denies that a schema exists', async (
   }
 })
 
-it('an empty registry or a wrong URL does not make records bad', async () => {
+it('a registry without the subject or a wrong URL does not make records bad', async () => {
   const empty = await serveRegistry(broker.brokers, '_empty')
   onTestFinished(() => empty.close())
   await declare('any', person, {})
@@ -104,7 +104,57 @@ it('an empty registry or a wrong URL does not make records bad', async () => {
     read(connect(), 'unknown', avro('"string"', { registry }), framed(999, 'valid')).catch(readFailureCause)
   expect(await causeAt(empty.url)).toBe('outage')
   expect(await causeAt(`${served.url}/wrong`)).toBe('outage')
+  expect(await causeAt(served.url)).toBe('outage')
+  await declare('unknown', person, {})
   expect(await causeAt(served.url)).toBe('record')
+})
+
+it('a service skips an unknown schema only if the registry has a subject that the topic could use', async () => {
+  const { id } = await client.register('unrelated-value', 'AVRO', '"string"', true)
+  const decoder = new RecordDecoder(new RegistryClient(served.url), { monotonic: () => 0 })
+  const options = {
+    topic: 'events',
+    part: 'value',
+    read: decodeValue,
+    skipsBadRecords: true,
+    expectsSchema: true,
+  } as const
+  const decode = (schemaId: number) => decoder.decode(namedSchema(framed(schemaId, 'valid'), null)!, options)
+  await decode(id)
+  expect(await decode(999)).toMatchObject({ error: { retriable: true } })
+  await client.register('shop.Event', 'AVRO', '"string"', true)
+  expect(await decode(999)).toMatchObject({ error: { retriable: false } })
+})
+
+it.each([
+  ['ENCRYPT', {}],
+  ['ENCRYPT_PERSON', { 'encrypt.person.field': 'id' }],
+])('%s: a registry that has lost its keys makes records look neither bad nor erased', async (type, params) => {
+  const fields = [
+    { name: 'id', type: 'string' },
+    { name: 'email', type: ['null', 'string'], 'confluent:tags': ['PII'] },
+  ]
+  const serde = avro(JSON.stringify({ type: 'record', name: 'Person', fields }))
+  await declare(type, serde, rules(encryption({ type }, { ...params, 'encrypt.kek.name': type })))
+  const bytes = await write(connect(), type, serde, { ...ADA, id: 'ada' })
+  await client.call('DELETE', `/person-keys/v1/persons/${personOf('ada')}`)
+  for (const path of [`${type}/deks/${type}-value`, type])
+    for (const query of ['', '?permanent=true']) await client.call('DELETE', `/dek-registry/v1/keks/${path}${query}`)
+  expect(await read(connect(), type, serde, bytes).catch(readFailureCause)).toBe('setup')
+})
+
+it('a share consumer spends no deliveries on an outage, and stops without its key', async () => {
+  await declare('queue', person, rules(encryption()))
+  const queue = topic('queue', { value: person })
+  const kafka = connect()
+  await kafka.producer().send(queue, { value: ADA })
+  for (const name of ['patient', 'keyless'])
+    await kafka.admin().configs.change({ type: 'group', name }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  served.failures = 2
+  await using patient = connect().shareConsumer({ groupId: 'patient', topics: [queue] })
+  expect(await new Promise((resolve) => void patient.run(resolve))).toMatchObject({ value: ADA, deliveryCount: 1 })
+  await using keyless = connect({}).shareConsumer({ groupId: 'keyless', topics: [queue] })
+  await expect(keyless.run(() => {})).rejects.toThrow('LOCAL_SECRET')
 })
 
 it.each(['defaultRuleSet', 'overrideRuleSet'])('%s cannot bypass the validation of rules', async (name) => {

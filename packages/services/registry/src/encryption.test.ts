@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { type ConsumerRecord, Kafka, json as plainJson, string, topic } from '@ottla/client'
 import { personOf, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
-import { KafkaStreams, keyValueStore, StreamsBuilder } from '@ottla/streams'
+import { KafkaStreams, type KStream, keyValueStore, StreamsBuilder, untilTimeLimit } from '@ottla/streams'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { condition, encryption, SECRET, startBench } from './contracts.test-support.ts'
@@ -273,6 +273,36 @@ describe('Streams with decrypted input', () => {
     await expect(run('partial', latest)).rejects.toThrow('allowPlaintext')
   })
 
+  it('refuses an unencrypted field that the input does not have', async () => {
+    const value = record({ name: 'contact', type: 'string' }, tagged('string'))
+    const renamed: Build = (builder) =>
+      builder
+        .stream(input)
+        .mapValues((one): unknown => ({ contact: emailOf(one), email: '' }), { value })
+        .toTable(store)
+        .toStream()
+    for (const name of ['renamed', 'exempt']) await declare(`${name}-s-changelog`, value, rules(encryption()))
+    await expect(run('renamed', renamed)).rejects.toThrow("'renamed-s-changelog-value:contact'")
+    await run('exempt', renamed, { allowPlaintext: ['exempt-s-changelog-value:contact'] })
+  })
+
+  it.each<[string, (stream: KStream<string, number>) => ReturnType<Build>]>([
+    ['repartition', (stream) => stream.repartition({ name: 'r' })],
+    ['suppress', (stream) => stream.toTable(store).suppress(untilTimeLimit(0)).toStream()],
+  ])('refuses a header that a processor has set: %s', async (name, finish) => {
+    const build: Build = (builder) =>
+      finish(
+        builder.stream(input).processValues<number>(
+          (context) =>
+            ({ key, value }) =>
+              context.forward({ key, value: 1, headers: { contact: Buffer.from(emailOf(value)) } }),
+        ) as KStream<string, number>,
+      )
+    const allowPlaintext = [`${name}-r-repartition-key`, `${name}2-r-repartition-key`]
+    await expect(run(name, build, { allowPlaintext })).rejects.toThrow("'header:NAME'")
+    await run(`${name}2`, build, { allowPlaintext: [...allowPlaintext, 'header:contact'] })
+  })
+
   it('stores counts, and what the application allows', async () => {
     await expect(
       run('counted', (builder) => builder.stream(input).groupByKey().count(store).toStream()),
@@ -345,6 +375,20 @@ describe('per-person keys', () => {
     expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: SECRET.toUpperCase() })
     await client.call('DELETE', `/person-keys/v1/persons/${personOf('eve')}`)
     expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: null })
+  })
+
+  it('work and can be erased even if another producer has registered garbage', async () => {
+    await declare('squatted', person, rules(rule))
+    await write(kafka, 'squatted', person, ADA)
+    const path = `persons/${personOf('victim')}`
+    await client.call('POST', `/person-keys/v1/keks/main/subjects/squatted-value/${path}`, {
+      encryptedKeyMaterial: 'AAAA',
+    })
+    const value = { ...ADA, id: 'victim' }
+    const bytes = await write(connect(), 'squatted', person, value)
+    expect(await read(connect(), 'squatted', person, bytes)).toEqual(value)
+    await client.call('DELETE', `/person-keys/v1/${path}`)
+    expect(await read(connect(), 'squatted', person, bytes)).toEqual({ ...value, email: null })
   })
 
   it('from earlier builds, which the DEK wraps directly, stay usable', async () => {

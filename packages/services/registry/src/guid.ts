@@ -30,6 +30,25 @@ export function guidOf({ schema, references, metadata, ruleSet }: Content): stri
   return hash.digest('hex').replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5')
 }
 
+/** The GUID joins its inputs without separators, so a property, for example, can pose as a tag. This text does not. */
+export function canonicalContent({ schema, references, metadata, ruleSet }: Content): string {
+  const { tags = {}, properties = {}, sensitive = [] }: Metadata = metadata ?? {}
+  const { migrationRules = [], domainRules = [], encodingRules = [] }: RuleSet = ruleSet ?? {}
+  const partsOf = (rule: Rule): unknown[] => {
+    const parts: unknown[] = [rule['disabled'] === true, Object.keys(rule['params'] ?? {}).length]
+    addRule(rule, (value) => void parts.push(value === '' ? null : value))
+    return parts
+  }
+  return JSON.stringify([
+    schema,
+    references.map(({ name, subject, version }) => [name, subject, version]),
+    sorted(tags).map(([pattern, names]) => [pattern, names.toSorted()]),
+    sorted(properties),
+    sensitive.toSorted(),
+    [migrationRules, domainRules, encodingRules].map((rules) => rules.map(partsOf)),
+  ])
+}
+
 const PRESENT = Buffer.from([1])
 
 function addMetadata({ tags = {}, properties = {}, sensitive = [] }: Metadata, add: (value: unknown) => void): void {

@@ -8,7 +8,7 @@ import { describeIncompatibility, type Incompatibility, incompatibilities } from
 import { hasWriteRules } from './contract-checks/subject.ts'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
 import { invalidSchema, noSubject, notPermitted, noVersion, RegistryError } from './errors.ts'
-import { guidOf } from './guid.ts'
+import { canonicalContent, guidOf } from './guid.ts'
 import { changesContractSettings, Ownership, requireOwner } from './ownership.ts'
 import {
   configRecord,
@@ -379,9 +379,11 @@ export class Registry {
   }
 
   #idFor(context: string, content: Content, { id: requested }: SchemaRequest): number {
-    if (requested === null) {
-      return this.#state.idOf(context, guidOf(content)) ?? (this.#state.contexts.get(context)?.lastId ?? 0) + 1
-    }
+    const sharedId = this.#state.idOf(context, guidOf(content))
+    const holder = sharedId === null ? undefined : this.#state.contexts.get(context)?.byId.get(sharedId)?.[0]
+    if (holder !== undefined && canonicalContent(holder) !== canonicalContent(content))
+      throw invalidSchema('a different contract has the same GUID. Add any property to the metadata of this one')
+    if (requested === null) return sharedId ?? (this.#state.contexts.get(context)?.lastId ?? 0) + 1
     const [other] = this.#state.contexts.get(context)?.byId.get(requested) ?? []
     if (other === undefined || other.guid === guidOf(content)) return requested
     throw new RegistryError(42207, `the id ${requested} belongs to another schema, of "${other.subject}"`)

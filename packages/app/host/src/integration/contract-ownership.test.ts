@@ -284,13 +284,14 @@ it("clients execute only their topic's rules, and write dead letters only where 
 
 it('whatever only a record names makes it a bad record, but a wrong login drops nothing', async () => {
   const { register, registry, connect, countOf, urlOf } = await start()
-  const noKek = await register('admin', {
+  await registry('admin').call('POST', '/dek-registry/v1/keks', { name: 'none', kmsType: 'local-kms', kmsKeyId: 'id' })
+  const noDek = await register('admin', {
     ...ORDER,
     ...rules({ ...HIDE, tags: [], params: { 'encrypt.kek.name': 'none' } }),
   })
   const good = await register('admin', { ...ORDER, ruleSet: {} })
   const forbidden = await register('eve', record('other'), 'scratch-value')
-  const bad = [noKek, forbidden, 999_999]
+  const bad = [noDek, forbidden, 999_999]
   const producer = connect('eve').producer()
   for (const id of [...bad, good]) await producer.send('orders', { value: framed(id) })
   const options = {
@@ -335,18 +336,18 @@ it('whatever only a record names makes it a bad record, but a wrong login drops 
   expect(await decodeNext(), 'an id that was refused before its registration').toMatchObject({ kind: 'decoded' })
 })
 
-it('the owner of another topic cannot mask a schema by adopting it, but copies stay masked', async () => {
+it('the owner of another topic cannot mask a schema, even by registering it first', async () => {
   const { register, registry } = await start()
-  const id = await register('alice', ORDER)
+  const id = await register('eve', ORDER, 'scratch-value')
+  await register('eve', { ...ORDER, ...tagged('email') }, 'scratch-value')
+  await register('alice', ORDER)
   const isMasked = async (...topics: string[]): Promise<boolean> =>
     (await new Masks(registry('admin'), () => 0).of({ topics, part: 'value', schema: { id } })).isNeeded
   expect(await isMasked('orders')).toBe(false)
-  await register('eve', ORDER, 'scratch-value')
-  await register('eve', { ...ORDER, ...tagged('email') }, 'scratch-value')
-  await register('admin', ORDER, 'payouts-value')
-  expect(await isMasked('orders')).toBe(false)
+  expect(await isMasked('payouts'), 'a topic without a subject').toBe(false)
   expect(await isMasked('dead', 'orders')).toBe(false)
-  for (const name of ['scratch', 'dead', 'payouts']) expect(await isMasked(name), name).toBe(true)
+  expect(await isMasked('scratch')).toBe(true)
+  expect(await isMasked('dead', 'scratch')).toBe(true)
   await register('admin', ORDER, 'Order')
   await register('admin', { ...ORDER, ...tagged('email') }, 'Order')
   expect(await isMasked('orders'), "a tag of the registry's owner").toBe(true)
@@ -414,4 +415,14 @@ it("a saved copy of a person's wrapped key does not undo an erasure", async () =
   await expect(read(connect('admin'), asField), 'the key as a field').rejects.toThrow('is not a ciphertext')
   const unbound = { encryptedKeyMaterial: Buffer.alloc(60).toString('base64') }
   expect(await statusOf(keyOf('ben', 'POST', unbound))).toBe(422)
+})
+
+it('a contract never gets the id of a different one with the same GUID', async () => {
+  const { register } = await start()
+  await register('eve', { ...ORDER, metadata: { properties: { 'Order.email': 'PII' } } }, 'scratch-key')
+  await expect(register('admin', { ...ORDER, ...tagged('email') })).rejects.toThrow('same GUID')
+  await register('eve', { ...ORDER, ruleSet: { migrationRules: [HIDE] } }, 'scratch-value')
+  await expect(register('admin', { ...ORDER, ...rules(HIDE) })).rejects.toThrow('same GUID')
+  const id = await register('eve', { ...ORDER, ...rules({ ...FORWARD, disabled: false, tags: [] }) }, 'scratch-value')
+  expect(await register('admin', { ...ORDER, ...rules(FORWARD) }), 'another spelling').toBe(id)
 })

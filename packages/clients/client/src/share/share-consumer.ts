@@ -1,4 +1,4 @@
-import { settledWithin } from '@ottla/base'
+import { readFailureCause, settledWithin, sleep } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
 import { deserialize } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
@@ -14,6 +14,8 @@ import { Spans } from '../tracing/spans.ts'
 import { Acknowledge } from './acquired.ts'
 import { ShareMember } from './share-member.ts'
 import { type AcquiredRecord, type SharePartition, ShareSession } from './share-session.ts'
+
+const OUTAGE_BACKOFF_MS = 1000
 
 export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = string> {
   readonly groupId: string
@@ -157,14 +159,8 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   ): Promise<void> {
     const span = this.#spans.process(record)
     try {
-      const typedTopic = this.#typedTopics.get(record.topic)
-      const { records, error } =
-        typedTopic === undefined
-          ? { records: [record], error: null }
-          : await deserialize(typedTopic, [record], this.#engine.options.registry, this.#spans.decrypted.observer)
-      if (error !== null) throw error
       const delivered = {
-        ...records[0],
+        ...(this.#typedTopics.has(record.topic) ? await this.#deserialize(record) : record),
         attempt: deliveryCount,
         deliveryCount,
       } as unknown as SharedRecord<R>
@@ -184,6 +180,27 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
         reason,
       })
       acknowledge(isNonRetriable(error) ? Acknowledge.reject : Acknowledge.release)
+    }
+  }
+
+  /** A release counts toward the delivery limit, so a failure that affects every record must not release them all. */
+  async #deserialize(record: ConsumerRecord): Promise<ConsumerRecord<unknown, unknown>> {
+    const { options, world } = this.#engine
+    const typedTopic = this.#typedTopics.get(record.topic)!
+    for (;;) {
+      const { records, error } = await deserialize(
+        typedTopic,
+        [record],
+        options.registry,
+        this.#spans.decrypted.observer,
+      )
+      if (error === null) return records[0]!
+      const cause = readFailureCause(error.cause)
+      if (cause === 'setup') this.#fail(error)
+      if (cause !== 'outage' || this.#stopped) throw error
+      const reason = this.#spans.decrypted.redact(record.topic, error).message
+      world.logger.log('warn', 'a record cannot be read yet; retrying', { topic: record.topic, reason })
+      await sleep(world.clock, OUTAGE_BACKOFF_MS)
     }
   }
 

@@ -13,6 +13,8 @@ import { appliesTo, hasSecrets, isEncryption, rulesFor } from './rule-set.ts'
 const REDACTED = '<REDACTED>'
 export const HIDDEN = 'The details are hidden, because the schema has encrypted or tagged data'
 
+const SCALAR_TYPES = new Set(['INT', 'LONG', 'FLOAT', 'DOUBLE', 'BOOLEAN', 'ENUM'])
+
 const sensitivity = new WeakMap<object, boolean>()
 const encryptedFieldsBySchema = new WeakMap<KnownSchema, EncryptedFields>()
 
@@ -33,11 +35,14 @@ export function encryptedFields(known: KnownSchema): EncryptedFields {
   if (cached !== undefined) return cached
   const rules = rulesFor(known.ruleSet, 'WRITE').filter(isEncryption)
   const isPayload = rules.some(({ type }) => type === 'ENCRYPT_PAYLOAD')
-  const result = { isPayload, encrypted: [] as string[], plain: [] as string[] }
+  const result = { isPayload, encrypted: [] as string[], plain: [] as string[], scalar: [] as string[] }
+  const textual = new Set<string>()
   for (const field of isPayload ? [] : allFields(known)) {
     if (field.type !== 'RECORD')
       result[rules.some((rule) => appliesTo(rule, field)) ? 'encrypted' : 'plain'].push(field.name)
+    if (!SCALAR_TYPES.has(field.type) && field.logicalType?.kind !== 'decimal') textual.add(field.name)
   }
+  result.scalar = result.plain.filter((name) => !textual.has(name))
   encryptedFieldsBySchema.set(known, result)
   return result
 }

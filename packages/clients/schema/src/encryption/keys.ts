@@ -123,6 +123,7 @@ export class Keys {
         const kms = await this.#kms(settings, false).catch(rethrowAsNoKey)
         return await this.#unwrapDek(stored, kms, settings, subject).catch(rethrowAsNoKey)
       }
+      await this.#confirmMiss(settings)
       throw new MissingKeyError(
         'ENCRYPTION_FAILED',
         `the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`,
@@ -151,11 +152,17 @@ export class Keys {
     const path = `${personsPath(settings, subject)}/keys/${id.toString('hex')}`
     const load = async (): Promise<PersonKey | null> => {
       const stored = await this.#client.call<StoredPersonKey>('GET', path)
-      return stored.keyId === undefined
-        ? null
-        : unwrapPersonKey(stored, await whenReady(() => this.forReading(settings, subject, 1)))
+      if (stored.keyId !== undefined)
+        return unwrapPersonKey(stored, await whenReady(() => this.forReading(settings, subject, 1)))
+      await this.#confirmMiss(settings)
+      return null
     }
     return this.#persons.get(path, load, () => PERSON_KEY_MS)
+  }
+
+  /** A registry without the rule's KEK has lost its keys or never had them, so a miss says nothing about the record. */
+  async #confirmMiss(settings: Settings): Promise<void> {
+    await resolveKek(this.#client, settings, false).catch(rethrowAsNoKey)
   }
 
   async #loadOrCreateDek(settings: Settings, subject: string): Promise<Dek> {
@@ -257,10 +264,8 @@ function unwrapPersonKey({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: 
   const seed = decrypt(wrappingKeyOf(dek), wrapped)
   if (seed !== null) return { id, key: deriveKey(seed, id, 'ottla person key') }
   const unboundKey = decrypt(dek.key, wrapped)
-  if (unboundKey?.length !== PERSON_KEY_BYTES)
-    throw new SchemaError(
-      'ENCRYPTION_FAILED',
-      'the key of the person was not wrapped with the data key of this subject. Recover the original data key from a backup, or give up the old fields with: ottla erase ID --keys-only',
-    )
-  return { id, key: unboundKey }
+  if (unboundKey?.length === PERSON_KEY_BYTES) return { id, key: unboundKey }
+  // Any producer can register material, and the registry cannot check it. Refusing it would block the person's writes.
+  // This key is as secret as the DEK, and is erased with the material.
+  return { id, key: deriveKey(Buffer.concat([dek.key, wrapped]), id, 'ottla person key from opaque material') }
 }

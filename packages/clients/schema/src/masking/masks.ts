@@ -30,12 +30,6 @@ interface Entry {
   versions: readonly KnownSchema[]
 }
 
-interface Registration {
-  readonly subject: string
-  /** In ms since 1970. Only Ottla's registry reports it. */
-  readonly ts?: number
-}
-
 /** The delay before a new tag takes effect. */
 const CACHE_TTL_MS = 2000
 const UNRESPONSIVE_AFTER_MS = 5000
@@ -70,7 +64,7 @@ export class Masks {
   }
 
   /**
-   * The tags of all versions of the topics' subjects, and of the subjects that the record may come from. Does not
+   * The tags of all versions of the topics' subjects, and of the shared subjects with the writer schema. Does not
    * reject. If the registry fails, the last result stays. Without one, the mask hides everything. The exception is a
    * record without a schema, as long as each request has failed immediately: the cluster may have no registry.
    */
@@ -117,7 +111,7 @@ export class Masks {
   async #versionsFor({ topics, part, schema }: MaskSource): Promise<Record<'own' | 'referred', KnownSchema[]>> {
     const names = new Set(topics.map((topic) => `${topic}-${part}`))
     const own = schema === null ? [] : [await this.#client.schema(schema)]
-    if (schema !== null) for (const subject of await this.#subjectsOf(schema, names)) names.add(subject)
+    if (schema !== null) for (const subject of await this.#sharedSubjectsOf(schema)) names.add(subject)
     const ownCount = names.size
     const referred: KnownSchema[] = []
     const follow = (versions: readonly KnownSchema[]): void => {
@@ -135,35 +129,15 @@ export class Masks {
     return { own, referred }
   }
 
-  /** Only users who may read all subjects get this list. */
-  async #subjectsOf(schema: SchemaName, own: ReadonlySet<string>): Promise<string[]> {
+  /**
+   * The subjects with this schema that belong to the registry's owner. Those of other topics never count, because any
+   * topic's owner can register the schema and tag a later version. Only users who may read all subjects get this list.
+   */
+  async #sharedSubjectsOf(schema: SchemaName): Promise<string[]> {
     const ids =
       'id' in schema ? [schema] : await this.#list<{ readonly id: number }>(`/schemas/guids/${schema.guid}/ids`, 403)
-    const lists = await Promise.all(ids.map(({ id }) => this.#possibleOrigins(id, own)))
-    return lists.flat()
-  }
-
-  /**
-   * A copied record keeps the tags of its original topic. But the owner of any topic can register another topic's
-   * schema and tag a later version, so topics that got the schema after the record's own topics do not count.
-   */
-  async #possibleOrigins(id: number, own: ReadonlySet<string>): Promise<string[]> {
-    const subjects = await this.#list<string>(`/schemas/ids/${id}/subjects`, 403)
-    const isOfOtherTopic = (subject: string): boolean => !own.has(subject) && isTopicSubject(subject)
-    if (!subjects.some(isOfOtherTopic)) return subjects
-    const registrations = await this.#list<Registration>(
-      `/schemas/ids/${id}/versions?deleted=true&timestamps=true`,
-      403,
-    )
-    const registeredAtMs = new Map<string, number>()
-    for (const { subject, ts = 0 } of registrations)
-      registeredAtMs.set(subject, Math.min(ts, registeredAtMs.get(subject) ?? Infinity))
-    const ownTimesMs = [...own].flatMap((subject) => registeredAtMs.get(subject) ?? [])
-    if (ownTimesMs.length === 0) return subjects
-    const cutoffMs = Math.max(...ownTimesMs)
-    return subjects.filter(
-      (subject) => !isOfOtherTopic(subject) || (registeredAtMs.get(subject) ?? Infinity) <= cutoffMs,
-    )
+    const lists = await Promise.all(ids.map(({ id }) => this.#list<string>(`/schemas/ids/${id}/subjects`, 403)))
+    return lists.flat().filter((subject) => !isTopicSubject(subject))
   }
 
   async #versionsOf(subject: string): Promise<readonly KnownSchema[]> {

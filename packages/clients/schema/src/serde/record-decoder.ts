@@ -28,6 +28,8 @@ export interface DecodeOptions<T> extends Pick<RuleContext, 'topic' | 'part' | '
   readonly mayBeBinary?: boolean
   /** If true, a cached miss never fails a record, because any writer can name an id just before it is registered. */
   readonly skipsBadRecords?: boolean
+  /** If true, an unknown schema counts as an outage unless the registry has a subject that the topic could use. */
+  readonly expectsSchema?: boolean
   /** Converts the data after the read rules have run, usually with `decodeValue`. */
   readonly read: (writer: Framed) => T
 }
@@ -83,11 +85,22 @@ export class RecordDecoder {
       known = await this.#attributeRefusal(known, payload, subjectOf(options))
     }
     const decode = (): DecodeResult<T> | Promise<DecodeResult<T>> => this.decodeWith(known, payload, options)
-    if (known instanceof SchemaError) return await decode()
+    if (known instanceof SchemaError) return await this.#confirmMiss(await decode(), options)
     // Otherwise all records that wait for the same lookup would pass the throttle together.
     if (known.ruleSet !== undefined) await this.#registry.contracts.prepareRead(payload, known, options)
     const schema = known
     return await schedule(() => throttleRules(schema, decode))
+  }
+
+  async #confirmMiss<T>(result: DecodeResult<T>, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
+    if (result.kind !== 'lookup-failed' || options.expectsSchema !== true) return result
+    const error = await this.#registry
+      .confirmMiss(result.error, subjectOf(options), true)
+      .catch((failure: unknown) => failure)
+    return {
+      ...result,
+      error: error instanceof SchemaError ? error : new SchemaError('REGISTRY_FAILED', String(error), null, true),
+    }
   }
 
   #forgetMiss(payload: SchemaPayload): void {

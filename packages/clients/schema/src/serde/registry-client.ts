@@ -5,6 +5,7 @@ import { writeRuleNames } from '../contract/check.ts'
 import { Contracts } from '../contract/contracts.ts'
 import { hasInlineRules, hasTags } from '../contract/inline.ts'
 import type { Metadata, RuleSet } from '../contract/rule-set.ts'
+import { isTopicSubject } from '../contract/subjects.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import { sortedJson } from '../json-text.ts'
@@ -55,7 +56,7 @@ export class RegistryClient {
     string,
     { readonly state: string; readonly versions: readonly IdentifiedVersion[] }
   >({ maxSize: MAX_CACHED_SUBJECTS })
-  #hasLoadedSchema = false
+  #hasSharedSubjects = false
 
   /** A URL may contain a name and a password: `https://name:password@host`. `timeoutMs` limits a request to it. */
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
@@ -138,15 +139,18 @@ export class RegistryClient {
   }
 
   /**
-   * For readers that expect every record to have a schema. If the registry shows them no schema at all, a miss says
-   * nothing about the record, so the result is retriable. Returns any other `error` unchanged.
+   * For readers that expect every record to have a schema. If the registry has no subject that the topic could use, a
+   * miss says nothing about the record, so the result is retriable. Returns any other `error` unchanged.
    */
-  async confirmMiss(error: unknown, subject: string): Promise<unknown> {
-    if (!(error instanceof SchemaError) || error.status !== 404 || this.#hasLoadedSchema) return error
+  async confirmMiss(error: unknown, subject: string, mayUseRecordNames = false): Promise<unknown> {
+    if (!(error instanceof SchemaError) || error.status !== 404) return error
     if ((await this.#history(subject)).length > 0) return error
-    const subjects = await this.call<string[]>('GET', '/subjects?deleted=true&limit=1').catch(nullOnStatus(403, 404))
-    if (subjects !== null && subjects.length > 0) return error
-    const advice = `The registry has no subject ${subject}, and lists no others. It may be the wrong registry, or the user may need READ for _schemas`
+    if (mayUseRecordNames && !this.#hasSharedSubjects) {
+      const subjects = await this.call<string[]>('GET', '/subjects?deleted=true').catch(nullOnStatus(403, 404))
+      this.#hasSharedSubjects = subjects?.some((one) => !isTopicSubject(one)) === true
+    }
+    if (mayUseRecordNames && this.#hasSharedSubjects) return error
+    const advice = `The registry has no subject ${subject}, so it may be the wrong registry. If it is right, register the topic's schemas under that subject`
     return new SchemaError('REGISTRY_FAILED', `${error.message}. ${advice}`, 404, true)
   }
 
@@ -225,7 +229,6 @@ export class RegistryClient {
     if (known) return known
     return await this.#memoize(key, async () => {
       const stored = await this.call<Stored>('GET', path)
-      this.#hasLoadedSchema = true
       const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
       if (format === undefined)

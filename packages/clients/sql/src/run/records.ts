@@ -38,7 +38,7 @@ const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
 
 interface ReaderOptions {
   /** Tells the topic's own schemas from those that only a record names. */
-  readonly registry?: Pick<RegistryClient, 'isVersionOf' | 'idsOf' | 'confirmMiss'>
+  readonly registry?: Pick<RegistryClient, 'isVersionOf' | 'idsOf'>
   /** Fails instead of masking, because masks must not be written as data. */
   readonly refusesMasks?: boolean
   readonly keepsCiphertext?: boolean
@@ -179,10 +179,8 @@ export class RecordReader {
     return usesSchemas(format) && (await registry.idsOf(subject)).length === 0 ? known : null
   }
 
-  async #lookupFailure({ topic, part, format }: PayloadContext, failure: Error): Promise<SqlError> {
-    const { registry } = this.#options
-    const error = usesSchemas(format) && registry ? await registry.confirmMiss(failure, `${topic}-${part}`) : failure
-    const message = `the record has a schema, but ${(error as Error).message}`
+  #lookupFailure(error: Error): SqlError {
+    const message = `the record has a schema, but ${error.message}`
     if (readFailureCause(error) === 'record') return new BadRecord(message)
     return new SqlError(`${message}. Name the registry with --registry URL`)
   }
@@ -213,9 +211,10 @@ export class RecordReader {
       keepsCiphertext,
       mayBeBinary,
       skipsBadRecords: source.format !== undefined,
+      expectsSchema: usesSchemas(source.format),
       read,
     })
-    if (result.kind === 'lookup-failed') throw await this.#lookupFailure(source, result.error)
+    if (result.kind === 'lookup-failed') throw this.#lookupFailure(result.error)
     if (result.kind === 'plain' && !result.schemaExists) return undefined
     const mask = await this.#maskOf(source, payload)
     // The errors of decoders and rules may quote the record, so they are hidden wherever a mask applies.

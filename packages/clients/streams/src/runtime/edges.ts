@@ -136,6 +136,7 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
       if (isInternal) {
         encryption.check({ topic, part: 'key' }, record.key)
         encryption.check({ topic, part: 'value' }, record.value)
+        encryption.checkHeaders(topic, record.headers)
       }
       return toOutputRecords(sent, topic, ...both)
     })

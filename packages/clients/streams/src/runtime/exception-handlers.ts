@@ -29,6 +29,7 @@ export interface ExceptionHandlers {
   /**
    * Subjects of internal topics, such as `app-by-city-repartition-key`, that may be written unencrypted although their
    * input has encrypted fields. For any other such topic, the application stops with PLAINTEXT_STATE.
+   * `SUBJECT:FIELD` exempts one field, and `header:NAME` a header that a processor sets.
    */
   readonly allowPlaintext?: readonly string[] | undefined
 }

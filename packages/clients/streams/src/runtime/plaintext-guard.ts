@@ -1,8 +1,11 @@
 import type { EncryptedFields, EncryptionObserver } from '@ottla/base'
-import type { SerdeContext } from '@ottla/client'
+import type { RecordHeaders, SerdeContext } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 
 type Location = Pick<SerdeContext, 'topic' | 'part'>
+
+/** With this many changed header names, all headers count as changed. */
+const MAX_CHANGED_HEADERS = 1000
 
 const subjectOf = ({ topic, part }: Location): string => `${topic}-${part}`
 
@@ -17,6 +20,7 @@ export class PlaintextGuard implements EncryptionObserver {
   readonly #decrypted = new Map<EncryptedFields, string>()
   readonly #encrypted = new Map<string, EncryptedFields>()
   readonly #globals = new Set<PlaintextGuard>()
+  readonly #changedHeaders = new Set<string>()
   #hasDecryptedKey = false
 
   constructor(allowed: readonly string[] | 'all') {
@@ -55,6 +59,47 @@ export class PlaintextGuard implements EncryptionObserver {
           `the ${location.part}s of the internal topic "${location.topic}" could expose data that is encrypted in ${source}. Give them a serde with a schema, and the subject ${subject} a rule that encrypts that data. If they hold nothing confidential, add '${subject}' to \`allowPlaintext\``,
         )
       }
+    }
+    this.#checkNewFields(subject)
+  }
+
+  /** A plain field that no decrypted input has in the clear may be an encrypted one under a new name. */
+  #checkNewFields(subject: string): void {
+    const output = this.#encrypted.get(subject)
+    if (output === undefined) return
+    const inputs = [this, ...this.#globals]
+      .flatMap((guard) => [...guard.#decrypted])
+      .filter(([, source]) => source !== subject)
+    if (inputs.length === 0) return
+    for (const name of output.plain) {
+      if (output.scalar?.includes(name) === true || inputs.some(([{ plain }]) => plain.includes(name))) continue
+      if (this.#allowed.includes(`${subject}:${name}`)) continue
+      throw new StreamsError(
+        'PLAINTEXT_STATE',
+        `the field ${name} of ${subject} could expose data that is encrypted in ${inputs[0]![1]}. Encrypt it too. If it holds nothing confidential, add '${subject}:${name}' to \`allowPlaintext\``,
+      )
+    }
+  }
+
+  /** Tracks by name the headers that a processor sets, because caches and buffers copy their values. */
+  headersChanged(before: RecordHeaders, after: RecordHeaders): void {
+    if (!this.hasDecrypted) return
+    for (const name in after)
+      if (after[name] !== before[name] && this.#changedHeaders.size < MAX_CHANGED_HEADERS)
+        this.#changedHeaders.add(name)
+  }
+
+  /** Throws StreamsError, without the header's name, which may itself be a decrypted value. */
+  checkHeaders(topic: string, headers: RecordHeaders): void {
+    const changed = this.#changedHeaders
+    if (changed.size === 0 || this.#allowed === 'all') return
+    for (const name in headers) {
+      if ((!changed.has(name) && changed.size < MAX_CHANGED_HEADERS) || this.#allowed.includes(`header:${name}`))
+        continue
+      throw new StreamsError(
+        'PLAINTEXT_STATE',
+        `a header that a processor has set could expose decrypted data in the internal topic "${topic}". If it holds nothing confidential, add 'header:NAME' to \`allowPlaintext\``,
+      )
     }
   }
 

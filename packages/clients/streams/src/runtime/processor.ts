@@ -23,6 +23,8 @@ export interface ProcessorContext {
     run: () => T | Promise<T>,
     use: (result: T) => void,
   ) => void
+  /** Call before forwarding headers that application code has chosen. */
+  readonly headersChanged: (before: StreamRecord['headers'], after: StreamRecord['headers']) => void
   /** Returns a store of this processor. */
   readonly store: <S extends StateStore>(name: string) => S
   /** Synchronous codecs for an internal topic. Call before the first record. */

@@ -257,6 +257,7 @@ export class Task {
     const table = openTable?.(name)
     if (table !== undefined) this.tables.set(name, table)
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
+      this.#guard.checkHeaders(topic, headers)
       send({ topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined })
     }
     const builder = topology.storeOf(name)
@@ -329,6 +330,7 @@ export class Task {
         this.#spans === null
           ? calls.call(record, run, use)
           : calls.call(record, ...this.#spans.call(record.origin, run, use)),
+      headersChanged: (before, after) => this.#guard.headersChanged(before, after),
       store: <S extends StateStore>(name: string) => (this.stores.get(name) ?? this.#globalStore(name)) as S,
       codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),
       onStart: (run) => void this.#startCallbacks.push(run),

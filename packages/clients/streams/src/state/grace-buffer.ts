@@ -34,6 +34,7 @@ export class GraceBuffer<K, V> implements StateStore {
 
   /** Buffers a record, or returns false if its grace period has elapsed. */
   put({ key, value, timestamp, headers, origin }: StreamRecord<K, V>): boolean {
+    this.#codec.checkHeaders(headers)
     if (timestamp < this.#streamTime.value - this.#graceMs) return false
     const sequence = Buffer.alloc(SEQUENCE_BYTES)
     sequence.writeInt32BE((this.#sequence.value + 1) & 0x7fffffff)

@@ -1,5 +1,5 @@
 import type { RegistryConnection } from '@ottla/base'
-import type { Serde, SerdeContext } from '@ottla/client'
+import type { RecordHeaders, Serde, SerdeContext } from '@ottla/client'
 import { isRegistryFailure, StreamsError } from '../errors.ts'
 import { isPromise, markHandled } from '../runtime/ordered-calls.ts'
 import type { PlaintextGuard } from '../runtime/plaintext-guard.ts'
@@ -97,6 +97,11 @@ export class StoreCodec<K, V> {
   /** Throws StreamsError if a key that a processor has chosen could expose decrypted data. */
   checkDerivedKey(key: K, isStored: (id: string) => boolean): void {
     if (this.#guard?.hasDecrypted === true && !isStored(this.idOf(key))) this.#guard.check(this.#keyContext, key)
+  }
+
+  /** For stores that keep headers in their values. Throws StreamsError if one could expose decrypted data. */
+  checkHeaders(headers: RecordHeaders): void {
+    this.#guard?.checkHeaders(this.#valueContext.topic, headers)
   }
 
   decodeKey(bytes: Buffer): K {

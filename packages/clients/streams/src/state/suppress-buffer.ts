@@ -39,6 +39,7 @@ export class SuppressBuffer<K, V> implements StateStore {
 
   /** Buffers a result. It replaces an earlier result for the key, but keeps that result's due time. */
   put(time: number, { key, value: change, timestamp, headers, origin }: StreamRecord<K, Change<V>>): void {
+    this.#codec.checkHeaders(headers)
     const id = this.#codec.encodeKey(key).toString('latin1')
     const oldValue = this.#codec.encodeValue(change.oldValue)
     const newValue = this.#codec.encodeValue(change.newValue)

@@ -60,7 +60,7 @@ export function planKeys(
 
 /**
  * Drops the person keys that were lost before `generation` and whose data key is not restored. They could decrypt
- * nothing, and would make every write for their persons fail, although the source accepted such writes.
+ * nothing, and would make fields fail to decrypt that the source read as erased.
  */
 function withoutOrphans(selected: readonly SavedKey[], keyring: Keyring, generation: number): SavedKey[] {
   const scopeOf = ({ topic, key }: SavedKey): string => {

@@ -107,6 +107,7 @@ async function jsonOf(
       keepsCiphertext: !decrypts,
       mayBeBinary: false,
       skipsBadRecords: true,
+      expectsSchema: true,
       read: (plain) => withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain),
     })
     return decoded?.json ?? { problem: `its ${part} names no schema` }

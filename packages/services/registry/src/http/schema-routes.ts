@@ -66,11 +66,7 @@ export const schemaRoutes: readonly Route[] = [
     run: (call) =>
       page(
         call,
-        usesOf(call).map(({ subject, version, timestamp }) => ({
-          subject,
-          version,
-          ...(flag(call, 'timestamps') ? { ts: timestamp } : {}),
-        })),
+        usesOf(call).map(({ subject, version }) => ({ subject, version })),
       ),
   },
   {

@@ -100,7 +100,7 @@ export class RegistryConverter implements Converter {
         const failure = usesTopicSubject(this.#config, this.#part)
           ? await client.lookupFailure(error, named.frame.schema, subject)
           : error
-        throw await client.confirmMiss(failure, subject)
+        throw await client.confirmMiss(failure, subject, !usesTopicSubject(this.#config, this.#part))
       }),
     )
     this.#checkType(known)
