@@ -122,9 +122,13 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
     expect(whole).not.toContain('ada@')
   }
 
+  // A copy that names no origin has only the tags of its own version. Otherwise any topic's owner could mask it.
+  await producer.send('plain', { value: framed(2, ADA) })
+  expect(await exported('plain/export')).toEqual([ADA, ADA])
+
   const headers = { '__dlq.errors.topic': 'json', '__dlq.errors.message': `cannot write to ${EMAIL}` }
   await producer.send('json.dlq', { value: ADA, headers })
-  await producer.send('json.dlq', { value: framed(2, ADA) })
+  await producer.send('json.dlq', { value: framed(2, ADA), headers })
   expect(await exported('json.dlq/export')).toEqual([SHOWN, SHOWN])
   expect(await output('sql', 'select * from `json.dlq`', '-e', ...alice)).toBe(`${SHOWN}\n${SHOWN}\n`)
   const inHeader =
