@@ -41,3 +41,15 @@ it.each([
   const acls = [rule('all'), rule('all', { host: '10.0.0.0/8', permission: 'deny' })]
   expect(explainDecision(acls, null, { ...question, host }).rule?.permission).toBe(permission)
 })
+
+it.each(['create', 'delete'] as const)('%s for the cluster stops at control topics', (operation) => {
+  const controlResources = { topics: new Set(['orders']), groups: new Set<string>() }
+  const settings = { superUsers: new Set<string>(), allowsWithoutAcl: false, controlResources }
+  const cluster = { resource: 'cluster', name: 'kafka-cluster' } as const
+  const verdict = (name: string, ...more: Acl[]) =>
+    explainDecision([rule(operation, cluster), ...more], settings, { ...question, operation, name })
+  expect(verdict('other').isAllowed).toBe(true)
+  expect(verdict('orders')).toMatchObject({ isAllowed: false, reason: 'no literal rule' })
+  expect(verdict('orders', rule('write')).isAllowed).toBe(operation === 'create')
+  expect(verdict('orders', rule('alter', cluster)).isAllowed).toBe(true)
+})

@@ -31,9 +31,10 @@ it('combines prefixes, wildcards, denies, addresses and super users', () => {
     'User:admin * read write changeSettings addPartitions delete',
     'User:alice 10.0.0.9 read changeSettings addPartitions delete',
     'User:alice * read write changeSettings addPartitions delete',
-    'User:bob 10.0.0.1 changeSettings',
-    'User:bob *',
-    'User:* * read',
+    // The cluster has no ACL, so everyone has DELETE for it, which covers all topics.
+    'User:bob 10.0.0.1 changeSettings delete',
+    'User:bob * delete',
+    'User:* * read delete',
   ])
   expect(access.users[1]!.write.rule).toBe(denied)
   expect(access.rules).toHaveLength(5)
@@ -41,7 +42,7 @@ it('combines prefixes, wildcards, denies, addresses and super users', () => {
 
 it('allows everyone to use a topic only while it has no ACL', () => {
   const acls: Acl[] = [{ ...RULE, principal: 'User:alice', operation: 'describe' }]
-  expect(lines(topicAccess(acls, SETTINGS, 'orders')).at(-1)).toBe('User:* *')
+  expect(lines(topicAccess(acls, SETTINGS, 'orders')).at(-1)).toBe('User:* * delete')
   expect(topicAccess(acls, SETTINGS, 'payments').users.at(-1)!.write).toMatchObject({
     isAllowed: true,
     reason: 'no rule about it',

@@ -138,13 +138,5 @@ async function check(call: Call): Promise<AccessResponse> {
   const acls = await aclsOf(call)
   const knowsSuperUsers = authorizer !== null
   if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, knowsSuperUsers }
-  const decide = (request: AccessRequest): AccessResponse => ({
-    ...explainDecision(acls, authorizer, request),
-    knowsSuperUsers,
-  })
-  const resourceDecision = decide(accessRequest)
-  if (resourceDecision.isAllowed || resource !== 'topic' || operation !== 'create') return resourceDecision
-  // CREATE on the cluster allows creating any topic, even if a topic ACL denies it.
-  const clusterDecision = decide({ ...accessRequest, resource: 'cluster', name: 'kafka-cluster' })
-  return clusterDecision.isAllowed ? clusterDecision : resourceDecision
+  return { ...explainDecision(acls, authorizer, accessRequest), knowsSuperUsers }
 }
