@@ -47,8 +47,17 @@ it('admits a user at a known address, even if every guess comes from a new one',
   for (let n = 0; n < 50; n++)
     void guessForever(
       () => 'shop',
-      () => `2001:db8::${serial++}`,
+      () => `2001:db8:${(serial++).toString(16)}::1`,
     )
   await clock.runFor(120_000)
   expect(await clock.drive(logIn('shop', 'secret', 'home'))).toBe(true)
+})
+
+it('admits a user at a new address while a guesser rotates through an IPv6 network', async () => {
+  const { clock, logIn, guessForever } = setUp()
+  let serial = 0
+  const nextAddress = (): string => `2001:db8::${(serial++).toString(16)}`
+  for (let n = 0; n < 50; n++) void guessForever(() => 'shop', nextAddress)
+  await clock.runFor(120_000)
+  for (let n = 0; n < 5; n++) expect(await clock.drive(logIn('shop', 'secret', `10.1.0.${n}`))).toBe(true)
 })

@@ -14,10 +14,10 @@ export class NodeLogin {
   constructor(node: () => KafkaNode | null, onEnd: (user: KnownUser) => void, clock: Clock) {
     this.#node = node
     this.authenticator = new Authenticator({
-      verify: async (credentials, address) => {
+      verify: async (credentials, address, isRenewal) => {
         // A console is bound to its credentials, so it cannot follow token renewals. See docs/security.md.
         if ('bearer' in credentials) return null
-        return (await node()?.users?.find(credentials.name, credentials.password, address)) ?? null
+        return (await node()?.users?.find(credentials.name, credentials.password, address, isRenewal)) ?? null
       },
       trustedProxies: () => {
         const config = node()?.config

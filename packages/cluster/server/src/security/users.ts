@@ -31,6 +31,8 @@ export class NodeUsers {
    * Passwords are verified one at a time, because hashing occupies a thread that Node also needs for file I/O.
    */
   readonly #passwordMutex = new Mutex()
+  /** A session ends if its renewal is late, so renewals do not queue behind guesses. */
+  readonly #renewalMutex = new Mutex()
 
   /** `servers` is keyed by listener name. */
   constructor(
@@ -65,8 +67,9 @@ export class NodeUsers {
   }
 
   /** Resolves to null if the password is wrong. The caller must slow down guessing, with a `LoginThrottle`. */
-  async find(username: string, password: string, clientHost: string): Promise<KnownUser | null> {
-    const found = await this.#passwordMutex.runExclusive(() => this.#verifyPassword(username, password))
+  async find(username: string, password: string, clientHost: string, isRenewal = false): Promise<KnownUser | null> {
+    const mutex = isRenewal ? this.#renewalMutex : this.#passwordMutex
+    const found = await mutex.runExclusive(() => this.#verifyPassword(username, password))
     if ('principal' in found) return found
     this.#audit?.loginFailed('HTTP', found.exists ? username : null, clientHost, 'the name or the password is wrong')
     return null

@@ -13,8 +13,11 @@ export interface User {
   readonly principal: string
 }
 
-/** Resolves to null if the credentials are wrong, and rejects if they cannot be checked. */
-export type Verify<U> = (credentials: Credentials, address: string) => Promise<U | null>
+/**
+ * Resolves to null if the credentials are wrong, and rejects if they cannot be checked. `isRenewal` is true for the
+ * credentials of an open session, which are not a guess.
+ */
+export type Verify<U> = (credentials: Credentials, address: string, isRenewal?: boolean) => Promise<U | null>
 
 /** Parses Basic (RFC 7617) and Bearer (RFC 6750). Returns null without a header. Throws HttpError 401. */
 export function parseAuthorization(header: string | undefined): Credentials | null {

@@ -127,7 +127,7 @@ export class SessionStore<U extends User> {
   #revalidate(key: string, session: Session<U>): Promise<void> {
     const verifyAgain = async (): Promise<void> => {
       const startedAtMs = this.#clock.monotonic()
-      const user = await this.#verify(session.credentials, session.address)
+      const user = await this.#verify(session.credentials, session.address, true)
       session.verifiedAtMs = startedAtMs
       // An unchanged user keeps its identity, because `onEnd` closes what belongs to the old object.
       if (this.#sessions.get(key) !== session || isDeepStrictEqual(user, session.user)) return
