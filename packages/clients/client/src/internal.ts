@@ -59,6 +59,7 @@ export { type CallOptions, Engine } from './engine/engine.ts'
 export { type FetchedBatches, fetchBatches } from './engine/fetch-batches.ts'
 export type { LeaderHint, Metadata } from './engine/metadata.ts'
 export type { EngineOptions } from './engine/options.ts'
+export { fetchControlResources, fetchSecurityContext } from './engine/security-context.ts'
 export {
   hasNoSchemas,
   mayAlterCluster,

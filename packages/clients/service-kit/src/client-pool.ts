@@ -73,6 +73,12 @@ export class ClientPool {
     this.logins = new LoginQueue(options.clock)
   }
 
+  /** The mechanism with which callers' passwords are checked, or null without authentication. */
+  get passwordMechanism(): string | null {
+    const { sasl } = this.#options.cluster
+    return sasl === undefined ? null : saslOptions(sasl, { name: '', password: '' }).mechanism
+  }
+
   /** Returns a client outside the pool. With null, it has the service's own credentials. */
   connect(credentials: Credentials | null): Kafka {
     const { cluster, registry } = this.#options
@@ -122,6 +128,7 @@ export class ClientPool {
     const principal = credentials === null ? '' : principalOf(credentials)
     this.#admit(principal)
     const lease = { caller: new Caller(credentials, this.connect(credentials), this.#cpuQuotas.of(principal)) }
+    lease.caller.kafka.engine.cpu = lease.caller.cpu
     const key = credentialsKey(credentials)
     this.#leases.set(key, lease)
     this.#extend(key, lease, verifiedAtMs)

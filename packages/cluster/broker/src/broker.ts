@@ -6,6 +6,7 @@
  *
  * The broker gets all changes of the cluster as metadata images. It applies them in order, one at a time.
  */
+
 import {
   type Clock,
   drained,
@@ -16,11 +17,12 @@ import {
   type Network,
   type Random,
 } from '@ottla/base'
+import { type ControlResources, DEFAULT_CONTROL_RESOURCES } from '@ottla/base/system-topics'
 import type { ActiveController } from '@ottla/controller'
 import type { LogManager } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
-import { PRODUCER_ID_FLOOR, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
+import { PRODUCER_ID_FLOOR, parseProducerIdFloor, type RecordSummarizer, type SecurityContext } from '@ottla/protocol'
 import { AutoTopics } from './cluster/auto-topics.ts'
 import { BrokerPeers } from './cluster/broker-peers.ts'
 import type { MetadataView } from './cluster/metadata-view.ts'
@@ -70,6 +72,9 @@ export interface BrokerOptions {
   readonly kraftVersion: () => number
   /** Returns the secret of a delegation token. Missing or null if the cluster has no delegation tokens. */
   readonly tokenHmac?: ((tokenId: string) => Buffer) | null
+  /** Default: no custom names. */
+  readonly controlResources?: ControlResources
+  readonly staticUsers?: SecurityContext['staticUsers']
   /** Throws ConfigError if these dynamic configs of the broker name an invalid keystore or truststore. */
   readonly checkSecurityConfigs?: ((dynamic: ReadonlyMap<string, string>) => void) | undefined
   /** If absent, records are not validated. */
@@ -174,7 +179,12 @@ export class Broker implements MetadataPublisher {
       ...deps,
       transactions: this.coordinators.transactions,
     })
-    this.shares = new SharePartitionManager({ ...deps, autoTopics, shareCoordinator: this.coordinators.shares })
+    this.shares = new SharePartitionManager({
+      ...deps,
+      autoTopics,
+      controlResources: this.controlResources,
+      shareCoordinator: this.coordinators.shares,
+    })
     const slots = config.number('max.incremental.fetch.session.cache.slots')
     this.fetchPurgatory = new Purgatory(clock, metrics, 'Fetch')
     this.fetchSessions = new FetchSessionCache(slots, this.fetchPurgatory, random.fork('fetch-sessions'), metrics)
@@ -197,6 +207,14 @@ export class Broker implements MetadataPublisher {
 
   get summarizer(): RecordSummarizer | null {
     return this.#options.summarizer ?? null
+  }
+
+  get controlResources(): ControlResources {
+    return this.#options.controlResources ?? DEFAULT_CONTROL_RESOURCES
+  }
+
+  get staticUsers(): SecurityContext['staticUsers'] {
+    return this.#options.staticUsers ?? null
   }
 
   /** Returns the secret of a delegation token. null if the cluster has none. */

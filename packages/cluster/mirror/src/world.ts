@@ -5,7 +5,8 @@ import { ConfigResourceType } from '@ottla/metadata'
 import { type ControlResources, type MirrorConfigs, type MirrorLink, mirrorConfigsOf } from '@ottla/protocol'
 
 /** The broker services that mirrors use. */
-export interface MirrorBroker extends Pick<Broker, 'runBetweenImages' | 'clock' | 'clusterId' | 'id' | 'metrics'> {
+export interface MirrorBroker
+  extends Pick<Broker, 'runBetweenImages' | 'clock' | 'clusterId' | 'controlResources' | 'id' | 'metrics'> {
   readonly controller: Pick<Broker['controller'], 'send'>
   readonly metadata: Pick<MetadataView, 'caughtUp' | 'configs' | 'image'>
   readonly replicas: Pick<ReplicaManager, 'get' | 'truncateAsLeader'>

@@ -15,6 +15,8 @@ export const CONNECT_CONFIG_TOPIC = 'connect-configs'
 export const CONNECT_OFFSETS_TOPIC = 'connect-offsets'
 export const CONNECT_STATUS_TOPIC = 'connect-status'
 export const SQL_COMMANDS_TOPIC = '_sql-commands'
+/** Begins the application id of every persistent query, and so the names of its internal topics. */
+export const SQL_PREFIX = 'sql-'
 /** Compacted. Brokers report the progress of mirrors here. */
 export const MIRROR_STATUS_TOPIC = '_ottla_mirrors'
 /** Compacted. Keyed by the URL of a backup. */
@@ -110,12 +112,21 @@ const REDRIVE_HELPER = /\.(retry\.\d+|redriven)$/
 
 const KEY_TOPIC_VARIANTS = [/^_dek_registry_keys_/, /^_ottla_person_keys_/]
 
+/** The application id, `sql-SINK-CHECKSUM`, ends at the last checksum, because a sink's name can contain one too. */
+const SQL_INTERNAL_TOPIC = /^(sql-.{1,249}-[\da-f]{8})-(?:.{1,249}-(?:changelog|repartition|topic)|topology-reports)$/
+
 const CONTROL_ROWS: readonly PolicyRow[] = [
   { topics: [GROUP_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, REMOTE_LOG_METADATA_TOPIC], isControl: true },
   { topics: [SCHEMAS_TOPIC, DATA_KEY_TOPIC, PERSON_KEY_TOPIC, ...KEY_TOPIC_VARIANTS], isControl: true },
   { topics: [CONNECT_OFFSETS_TOPIC, CONNECT_STATUS_TOPIC, MIRROR_STATUS_TOPIC, BACKUPS_TOPIC], isControl: true },
   {
-    topics: [CONNECT_CONFIG_TOPIC, /^mm2-configs\..*\.internal$/, SQL_COMMANDS_TOPIC, DEV_AUDIT_TOPIC],
+    topics: [
+      CONNECT_CONFIG_TOPIC,
+      /^mm2-configs\..*\.internal$/,
+      SQL_COMMANDS_TOPIC,
+      SQL_INTERNAL_TOPIC,
+      DEV_AUDIT_TOPIC,
+    ],
     isControl: true,
     isReadRestricted: true,
   },
@@ -184,14 +195,27 @@ function matches({ topics }: PolicyRow, name: string): boolean {
   return topics.some((topic) => (typeof topic === 'string' ? topic === name : topic.test(name)))
 }
 
-/** Equals `isControl` of the topic's policy, but is fast enough for every request. */
-export function isControlTopic(name: string): boolean {
-  return CONTROL_ROWS.some((row) => matches(row, name))
+/** The application id of the persistent query that owns an internal topic, or null for any other topic. */
+export function sqlApplicationOf(topic: string): string | null {
+  return SQL_INTERNAL_TOPIC.exec(topic)?.[1] ?? null
+}
+
+/** The control topics and groups with custom names. Those with default names are always included. */
+export interface ControlResources {
+  readonly topics: ReadonlySet<string>
+  readonly groups: ReadonlySet<string>
+}
+
+export const DEFAULT_CONTROL_RESOURCES: ControlResources = { topics: new Set(), groups: new Set() }
+
+/** Extends `isControl` of the topic's policy to custom names, and is fast enough for every request. */
+export function isControlTopic(name: string, custom: ControlResources): boolean {
+  return custom.topics.has(name) || CONTROL_ROWS.some((row) => matches(row, name))
 }
 
 /** True for the groups in which services elect a leader and divide their work. */
-export function isControlGroup(groupId: string): boolean {
-  return groupId === REGISTRY_GROUP || groupId === CONNECT_GROUP
+export function isControlGroup(groupId: string, custom: ControlResources): boolean {
+  return groupId === REGISTRY_GROUP || groupId === CONNECT_GROUP || custom.groups.has(groupId)
 }
 
 /** True if a service or library manages the topic, so that a project file is not expected to declare it. */

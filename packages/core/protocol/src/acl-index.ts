@@ -1,7 +1,7 @@
 /** The decision of Kafka's StandardAuthorizer. Brokers enforce it, and the console explains it. */
 import { type IpNetwork, isInNetwork, LruCache, parseIpNetwork } from '@ottla/base'
 import { AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD } from './acl-codes.ts'
-import { type ControlResources, requiresLiteralAcl } from './control-resources.ts'
+import { type ControlResources, isExplicitAcl, requiresLiteralAcl } from './control-resources.ts'
 
 export interface AclBinding {
   readonly resourceType: number
@@ -81,13 +81,12 @@ export class AclIndex<T extends AclBinding> {
       const isDenial = acl.permissionType === PermissionType.DENY
       if (acl.operation === operation || acl.operation === AclOperation.ALL) {
         if (isDenial) return acl
-        direct ??= acl
+        if (direct === undefined || (!isExplicitAcl(direct, name) && isExplicitAcl(acl, name))) direct = acl
       } else if (!isDenial && IMPLIED_BY[operation]?.includes(acl.operation) === true) implied ??= acl
     }
     const grant = direct ?? implied
     if (grant === undefined) return 'no rule'
-    // Exact matches come first, so a pattern is the grant only if none of them applies.
-    const isPattern = grant.patternType === PatternType.PREFIXED || grant.resourceName === WILDCARD
+    const isPattern = !isExplicitAcl(grant, name)
     return isPattern && this.#ignoresPatterns(requester, operation, resourceType, name) ? 'no literal rule' : grant
   }
 

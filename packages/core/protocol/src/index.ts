@@ -7,7 +7,7 @@ export type { UnknownTag } from './bytes/unknown-tags.ts'
 export { type BytesLike, lengthOf, toSingleBuffer, Writer } from './bytes/writer.ts'
 export * from './compression/index.ts'
 export { decodeConsumerMessage, encodeConsumerMessage } from './consumer-messages.ts'
-export { type ControlResources, requiresLiteralAcl } from './control-resources.ts'
+export { type ControlResources, isExplicitAcl, requiresLiteralAcl } from './control-resources.ts'
 export { type ErrorInfo, errorInfo } from './errors.ts'
 export {
   defaultLevelsOf,
@@ -42,4 +42,5 @@ export {
 export * from './mirror-configs.ts'
 export * from './records/index.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'
+export { SECURITY_CONTEXT_TAG, type SecurityContext } from './security-context.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { ask, basic, SECURED, setUp } from './gateways.test-support.ts'
 
 it.each([
-  ['without authentication', {}],
-  ['to a super user', SECURED],
-])('serves no control topic and no group of a service %s', async (_, config) => {
-  const topic = 'connect-configs'
+  ['without authentication', {}, 'connect-configs', 'schema-registry'],
+  ['to a super user', SECURED, 'connect-configs', 'schema-registry'],
+  ['with custom names', { 'ottla.control.topics': 'jobs', 'ottla.control.groups': 'workers' }, 'jobs', 'workers'],
+])('serves no control topic and no group of a service %s', async (_, config, topic, group) => {
   const { url, cluster } = await setUp({ topics: ['a', topic], config })
   const call = (request: string, body?: object) => ask(request.replace(' ', ` ${url}`), body, basic('admin'))
   const consumer = '/consumers/g/instances/c'
@@ -22,7 +22,7 @@ it.each([
     [`GET /topics/a,${topic}/events`],
     ['POST /tokens', { write: [topic] }],
     ['POST /share-groups/q/receive', { topic }],
-    ['POST /share-groups/schema-registry/receive', { topic: 'a' }],
+    [`POST /share-groups/${group}/receive`, { topic: 'a' }],
     ['POST /consumers/connect%2Dcluster', {}],
     [`POST ${consumer}/subscription`, { topics: [topic] }],
     [`POST ${consumer}/assignments`, { partitions: [{ topic, partition: 0 }] }],

@@ -2,14 +2,15 @@
  * Whoever writes a control topic or joins a service's group controls that service. The gateway is exposed to pages and
  * devices, also on clusters without ACLs, so it serves neither to anyone. Both functions throw GatewayError 403.
  */
-import { isControlGroup, isControlTopic } from '@ottla/base/system-topics'
+import { type ControlResources, isControlGroup, isControlTopic } from '@ottla/base/system-topics'
 import { GatewayError } from './errors.ts'
 
-export function requireUserTopic(name: string): string {
-  if (!isControlTopic(name)) return name
+export function requireUserTopic(name: string, control: ControlResources): string {
+  if (!isControlTopic(name, control)) return name
   throw new GatewayError(40_301, `${name} is a control topic, which the gateway does not serve. Use a Kafka client`)
 }
 
-export function requireUserGroup(groupId: string): void {
-  if (isControlGroup(groupId)) throw new GatewayError(40_301, `The group ${groupId} belongs to a service. Use another`)
+export function requireUserGroup(groupId: string, control: ControlResources): void {
+  if (isControlGroup(groupId, control))
+    throw new GatewayError(40_301, `The group ${groupId} belongs to a service. Use another`)
 }

@@ -51,15 +51,16 @@ async function consumeUntil(url: string, format: string, last: string): Promise<
 }
 
 it('the audit log names the second listener of a topic', async () => {
-  const { kafka, url, events } = await withReader({ 'ottla.audit.topic': 'audit', 'ottla.audit.interval.ms': '1000' })
+  const { kafka, events } = await withReader({ 'ottla.audit.topic': 'audit', 'ottla.audit.interval.ms': '1000' })
   await listen(events, ADMIN)
   await listen(events, BOB)
   await kafka.producer().send('a', { value: '1' })
-  const audited = async () => {
-    const { json } = await ask(`GET ${url}/topics/audit/partitions/0/records?limit=10000`, undefined, ADMIN)
-    return json.records.map(({ value }) => value)
-  }
-  await expect.poll(audited, WAIT).toContainEqual(expect.objectContaining({ event: 'consumed', principal: 'User:bob' }))
+  const audited: unknown[] = []
+  await using consumer = kafka.consumer({ topics: ['audit'], autoOffsetReset: 'earliest' })
+  void consumer.run({ eachRecord: ({ value }) => audited.push(JSON.parse(String(value))) })
+  await expect
+    .poll(() => audited, WAIT)
+    .toContainEqual(expect.objectContaining({ event: 'consumed', principal: 'User:bob' }))
 })
 
 it('the quota of the first listener does not throttle other users', async () => {

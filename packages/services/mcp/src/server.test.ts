@@ -12,6 +12,7 @@ const server = await startKafka({
   registry: true,
   connect: true,
   sql: true,
+  config: { 'ottla.control.topics': 'jobs' },
   topics: ['people', 'notes', 'large'],
 })
 const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
@@ -91,7 +92,7 @@ it('shows the cluster, masks tagged fields, and leaves no trace', async () => {
 
 it('omits control topics and the groups of services', async () => {
   const { call } = await agent('--allow-writes')
-  for (const topic of ['connect-offsets', 'connect-status', '_sql-commands']) {
+  for (const topic of ['connect-offsets', 'connect-status', '_sql-commands', 'jobs']) {
     await expect(call('produce_record', { topic, value: '{}' })).rejects.toThrow('internal topic')
     await expect(call('search_records', { topic })).rejects.toThrow('internal topic')
     await expect(call('describe_topic', { topic })).rejects.toThrow('omits')

@@ -64,7 +64,7 @@ async function callTool(
   options: McpOptions,
   cancelled: AbortSignal,
 ): Promise<CallToolResult> {
-  const { console, sql, hasTags, timeoutMs, maxResultBytes } = options
+  const { console, sql, hasTags, controlResources, timeoutMs, maxResultBytes } = options
   const ended = new AbortController()
   const signal = AbortSignal.any([cancelled, ended.signal])
   const timeoutError = new Error(`The call timed out after ${timeoutMs} ms. Request less data, or check cluster_health`)
@@ -76,7 +76,7 @@ async function callTool(
   const get: ToolCall['get'] = (operationId, path) => console.call(operationId, { path, signal })
   try {
     const result = await Promise.race([
-      tool.run(input as never, { console, sql, hasTags, get, signal }),
+      tool.run(input as never, { console, sql, hasTags, controlResources, get, signal }),
       hardDeadline.promise,
     ])
     return { content: [resultText(result, maxResultBytes), NOTICE].map((text) => ({ type: 'text', text })) }

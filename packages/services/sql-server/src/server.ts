@@ -66,7 +66,7 @@ export class SqlServer {
       peers: this.peers,
       sessionTimeoutMs,
       memory: new StateMemory(this.limits.stateBytes),
-      authorizer: new QueryAuthorizer(kafka, log),
+      authorizer: new QueryAuthorizer(kafka, log, options.clients.passwordMechanism),
       cpuOf: (principal) => this.cpuOf(principal),
     })
     this.selects = new TransientQueries(this.limits)

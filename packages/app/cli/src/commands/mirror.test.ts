@@ -83,3 +83,26 @@ it('counts the topics of a new mirror despite a warning, whose advice silences i
     .poll(() => mirrors.describe('dr'), LONG_TIMEOUT)
     .toMatchObject({ warnings: [], partitions: [{ topic: 'orders' }] })
 })
+
+it('mirrors a custom control topic of either cluster only if the pattern names it', { timeout: 60_000 }, async () => {
+  await using source = await startKafka({
+    topics: ['orders', 'a', 'b', 'named'],
+    config: { 'ottla.control.topics': 'a,named' },
+  })
+  await using target = await startKafka({ config: { 'ottla.control.topics': 'b' } })
+  await using kafka = new Kafka({ brokers: target.brokers })
+  await run(
+    'mirror',
+    'create',
+    'dr',
+    '--topics',
+    '.*|named',
+    '--from',
+    source.bootstrapServers,
+    '-b',
+    target.bootstrapServers,
+  )
+  const mirrored = async (): Promise<string[]> =>
+    (await kafka.admin().topics.list()).flatMap(({ name }) => (name.startsWith('_') ? [] : name)).sort()
+  await expect.poll(mirrored, { timeout: 20_000 }).toEqual(['named', 'orders'])
+})

@@ -1,5 +1,6 @@
 import {
   type Clock,
+  type CpuQuota,
   type RegistryConnection,
   readFailureCause,
   scheduleAt,
@@ -27,6 +28,7 @@ const YIELD_INTERVAL_MS = 1
  */
 export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   readonly #clock: Clock
+  readonly #cpu: CpuQuota | null
   readonly #registry: RegistryConnection | undefined
   readonly #fetcher: Fetcher
   readonly #typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>
@@ -50,6 +52,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.retry = retry
     this.spans = spans
     this.#clock = engine.world.clock
+    this.#cpu = engine.cpu
     this.#registry = engine.options.registry
     this.#fetcher = fetcher
     this.#typedTopics = typedTopics
@@ -82,16 +85,20 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       this.#recordsSinceYield = 0
       this.#yieldAt = this.#clock.monotonic() + YIELD_INTERVAL_MS
     }
-    for (;;) {
+    // The partition is chosen after the wait for the quota, during which it could be paused or revoked.
+    const poll = async (): Promise<Batch<R> | null> => {
       if (this.#stopped || isCancelled()) return null
       this.#fetcher.throwError()
       const partition = this.#fetcher.take()
-      if (partition === null) await new Promise<void>((resolve) => this.#waiters.push(resolve))
-      else {
-        const batch = await this.#read(partition, limit)
-        if (batch !== null) return batch
-      }
+      if (partition !== null) return await this.#read(partition, limit)
+      await new Promise<void>((resolve) => this.#waiters.push(resolve))
+      return null
     }
+    while (!this.#stopped && !isCancelled()) {
+      const batch = await (this.#cpu?.run(poll) ?? poll())
+      if (batch !== null) return batch
+    }
+    return null
   }
 
   /** Releases a batch. Records after the first `done` are redelivered. */

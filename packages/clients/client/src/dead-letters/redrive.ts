@@ -1,8 +1,10 @@
 /** Routes and redrives dead letters. Headers can be forged, so they never select an arbitrary target topic. */
+
 import { sleep } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import type { Engine } from '../engine/engine.ts'
+import { fetchControlResources } from '../engine/security-context.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
 import { type Range } from '../store/committed-records.ts'
@@ -56,7 +58,7 @@ export async function redrive(
   const { toOriginal, perSecond = Infinity, dryRun = false, call } = options
   if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be more than 0')
   // Tools suggest the topic from the headers, and any writer of the dead letter topic can forge those.
-  if (toOriginal !== undefined && isControlTopic(toOriginal)) {
+  if (toOriginal !== undefined && isControlTopic(toOriginal, await fetchControlResources(engine))) {
     const message = `"${toOriginal}" is a control topic, so dead letters that name it as their origin may be forged`
     throw new KafkaError('INVALID_ARGUMENT', message, { topic: toOriginal })
   }

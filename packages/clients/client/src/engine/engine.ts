@@ -1,4 +1,4 @@
-import { type Address, formatAddress, type Timer, ZERO_UUID } from '@ottla/base'
+import { type Address, type CpuQuota, formatAddress, type Timer, ZERO_UUID } from '@ottla/base'
 import { type Channel, type ChannelRequestOptions, type PeerConnection, UnsupportedRequestError } from '@ottla/net'
 import {
   ErrorCode,
@@ -48,6 +48,8 @@ export class Engine {
   readonly world: ClientWorld
   readonly options: EngineOptions
   readonly metadata: Metadata = new Metadata()
+  /** Set by a service whose users share a process. Consumers decompress and decode batches within this quota. */
+  cpu: CpuQuota | null = null
   readonly #channels: Channels
   readonly #coordinators = new Map<string, Promise<number>>()
   #bootstrap: readonly Address[] = []

@@ -71,7 +71,7 @@ it('delivers only acquired records, and acknowledges each of them', async () => 
     return ShareFetchResponseType.create()
   }
   const rest = { forget: () => {}, refresh: () => Promise.resolve() }
-  const engine = { world: nodeWorld({ logger: silentLogger }), attempt, ...rest } as unknown as Engine
+  const engine = { world: nodeWorld({ logger: silentLogger }), cpu: null, attempt, ...rest } as unknown as Engine
   session = new ShareSession(engine, 1, {
     groupId: 'g',
     memberId: 'm',
@@ -121,7 +121,12 @@ it('rejects the records of an oversized batch, and releases those from a corrupt
     session.close()
     return ShareFetchResponseType.create()
   }
-  const engine = { world: nodeWorld({ logger: silentLogger }), attempt, forget: () => {} } as unknown as Engine
+  const engine = {
+    world: nodeWorld({ logger: silentLogger }),
+    cpu: null,
+    attempt,
+    forget: () => {},
+  } as unknown as Engine
   const session = new ShareSession(engine, 1, {
     groupId: 'g',
     memberId: 'm',

@@ -146,8 +146,9 @@ export class ShareSession {
       for (const data of partitions) {
         const partition = desired.get(`${topicId}/${data.partitionIndex}`)
         if (partition === undefined) continue
-        if (data.errorCode === ErrorCode.NONE) this.#deliverAcquired(partition, data)
-        else staleTopics.add(partition.topic)
+        if (data.errorCode !== ErrorCode.NONE) staleTopics.add(partition.topic)
+        else if (this.#engine.cpu === null) this.#deliverAcquired(partition, data)
+        else this.#engine.cpu.measure(() => this.#deliverAcquired(partition, data))
       }
     }
     // The leader may have changed. With fresh metadata, the partitions move to the session with the new one.

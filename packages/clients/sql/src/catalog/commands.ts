@@ -1,6 +1,8 @@
 /** Turns a statement into a command. All cluster and registry access happens here, not during replay. */
+
 import { crc32c } from '@ottla/base'
-import { topicPolicy } from '@ottla/base/system-topics'
+import { isControlTopic } from '@ottla/base/system-topics'
+import { fetchControlResources } from '@ottla/client/internal'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { writerFor } from '../formats/writer.ts'
 import {
@@ -57,7 +59,7 @@ export async function draftCommand(
   catalog: Catalog,
   environment: Environment,
 ): Promise<Command | null> {
-  if (statement.type === 'drop') return dropCommand(statement, catalog)
+  if (statement.type === 'drop') return await dropCommand(statement, catalog, environment)
   if (statement.type === 'terminate') {
     const { id } = statement
     return { type: 'terminate', ids: id === null ? [...catalog.queries.keys()] : [resolveQueryId(id, catalog)] }
@@ -75,7 +77,7 @@ export async function draftCommand(
   return {
     type: 'create',
     source: sink,
-    query: buildQuery({ id, statement: text, ownsSink: true, sources, sink }, select, environment),
+    query: await buildQuery({ id, statement: text, ownsSink: true, sources, sink }, select, environment),
     replaces,
   }
 }
@@ -84,14 +86,18 @@ export function resolveQueryId(id: Drop['name'], catalog: Catalog): string {
   return catalog.queries.has(id.text) ? id.text : declaredName(id)
 }
 
-function dropCommand({ name, kind, ifExists, deletesTopic }: Drop, catalog: Catalog): Command | null {
+async function dropCommand(
+  { name, kind, ifExists, deletesTopic }: Drop,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<Command | null> {
   const source = catalog.source(name)
   if (source === undefined && ifExists) return null
   if (source !== undefined && source.kind !== kind)
     throw new SqlError(`${source.name} is a ${source.kind}: write drop ${source.kind}`)
   if (source?.isReadOnly === true && deletesTopic)
     throw new SqlError(`${source.name} is read-only, so its topic cannot be deleted`)
-  if (deletesTopic && source !== undefined) refuseControlTopic(source.topic)
+  if (deletesTopic && source !== undefined) await refuseControlTopic(source.topic, environment)
   const other = [...catalog.sources.values()].find((one) => one !== source && one.topic === source?.topic)
   if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} has the same topic. Drop it first`)
   return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
@@ -126,7 +132,7 @@ async function planInsert(
 ): Promise<PersistentQuery> {
   const { text, select, properties } = insert
   checkProperties(properties, 'insert')
-  const sink = requireWritable(insert.name, catalog)
+  const sink = await requireWritable(insert.name, catalog, environment)
   const { sources, plan } = await planPersistent(text, select, catalog, environment)
   if (sink.kind !== 'stream' || plan.kind !== 'stream')
     throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
@@ -153,31 +159,36 @@ async function planInsert(
     )
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
-  return buildQuery({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
+  return await buildQuery({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
 }
 
-export function requireWritable(name: Pick<Drop['name'], 'text' | 'isQuoted'>, catalog: Catalog): Source {
+export async function requireWritable(
+  name: Pick<Drop['name'], 'text' | 'isQuoted'>,
+  catalog: Catalog,
+  environment: Pick<Environment, 'kafka'>,
+): Promise<Source> {
   const sink = catalog.source(name)
   if (sink === undefined)
     throw new SqlError(`there is no stream or table ${declaredName(name)}. Declare it with "create stream"`)
   if (sink.isReadOnly) throw new SqlError(`${sink.name} is read-only`)
-  refuseControlTopic(sink.topic)
+  await refuseControlTopic(sink.topic, environment)
   return sink
 }
 
-/** Services act on the records of a control topic with their own permissions. Throws SqlError. */
-export function refuseControlTopic(topic: string): void {
-  if (topicPolicy(topic).isControl) throw new SqlError(`${topic} is a control topic, which SQL cannot change`)
+/** Services act on the records of a control topic with their own permissions. Rejects with SqlError. */
+export async function refuseControlTopic(topic: string, { kafka }: Pick<Environment, 'kafka'>): Promise<void> {
+  if (isControlTopic(topic, await fetchControlResources(kafka.engine)))
+    throw new SqlError(`${topic} is a control topic, which SQL cannot change`)
 }
 
-function buildQuery(
+async function buildQuery(
   parts: Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>,
   select: Select,
   environment: Environment,
-): PersistentQuery {
+): Promise<PersistentQuery> {
   const { statement, sources, sink } = parts
   const { commitIntervalMs, cacheBytes } = environment
-  refuseControlTopic(sink.topic)
+  await refuseControlTopic(sink.topic, environment)
   if (sources.some(({ topic }) => topic === sink.topic))
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
   const declarations = [...sources, ...(parts.ownsSink ? [] : [sink])].map((source) => source.statement)
@@ -221,7 +232,7 @@ async function ensureTopic(
     ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
   }
   if (existing === undefined) {
-    refuseControlTopic(name)
+    await refuseControlTopic(name, { kafka })
     const partitions = expected ?? partitionCount(query?.sources[0]!.topic)
     if (partitions === undefined)
       throw new SqlError(`there is no topic "${name}". To create it, add for example partitions = 1 to "with"`)

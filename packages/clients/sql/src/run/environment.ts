@@ -1,4 +1,5 @@
 import { type CpuQuota } from '@ottla/base'
+import { SQL_PREFIX } from '@ottla/base/system-topics'
 import type { Kafka, Producer } from '@ottla/client'
 import type { Mask, RegistryClient } from '@ottla/schema'
 import type { PersistentQuery } from '../catalog/catalog.ts'
@@ -76,7 +77,7 @@ function parseInteger(name: string, value: string | null, max: number): number |
 
 /** The console derives topic lineage from this name. */
 export function applicationIdOf(topic: string, checksum: string): string {
-  return `sql-${topic}-${checksum}`
+  return `${SQL_PREFIX}${topic}-${checksum}`
 }
 
 /** Commits the start offsets, from which the same statement later resumes. Tables are always read in full. */

@@ -23,7 +23,7 @@ export async function insertValues(
   catalog: Catalog,
   { kafka, registry, producer, cpu }: Environment,
 ): Promise<void> {
-  const sink = resolveSink(name, catalog)
+  const sink = await resolveSink(name, catalog, { kafka })
   const writableColumns = sink.columns.filter(({ role }) => role !== 'header')
   const resolver: Resolver<null> = {
     now: () => kafka.engine.world.clock.now(),
@@ -59,9 +59,9 @@ export async function insertValues(
 export async function rowEncoder(
   target: string,
   catalog: Catalog,
-  { registry }: Environment,
+  { kafka, registry }: Environment,
 ): Promise<(row: JsonObject) => Promise<SinkRecord>> {
-  const sink = resolveSink(targetName(target), catalog)
+  const sink = await resolveSink(targetName(target), catalog, { kafka })
   const write = await writerFor(sink, registry)
   return async (row) => {
     const fields = Object.entries(row).map(([field, value]): [string, Value] => {
@@ -81,8 +81,12 @@ function unquoted(name: string): string {
   return /^(?:`.+`|".+")$/.test(name) ? name.slice(1, -1) : name
 }
 
-function resolveSink(name: Parameters<typeof requireWritable>[0], catalog: Catalog): Source {
-  const sink = requireWritable(name, catalog)
+async function resolveSink(
+  name: Parameters<typeof requireWritable>[0],
+  catalog: Catalog,
+  environment: Pick<Environment, 'kafka'>,
+): Promise<Source> {
+  const sink = await requireWritable(name, catalog, environment)
   if (sink.window !== null) throw new SqlError(`${sink.name} is windowed, so only a query can write to it`)
   return sink
 }

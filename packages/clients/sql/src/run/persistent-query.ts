@@ -1,3 +1,4 @@
+import { sqlApplicationOf } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { KafkaStreams, type KafkaStreamsOptions, ProcessingError } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
@@ -136,7 +137,7 @@ export async function cleanUp(kafka: Kafka, applicationId: string): Promise<void
   if ((await groups.list()).some(({ groupId }) => groupId === applicationId)) await groups.delete([applicationId])
   const internalTopics = (await topics.list({ internal: true }))
     .map(({ name }) => name)
-    .filter((name) => name.startsWith(`${applicationId}-`))
+    .filter((name) => sqlApplicationOf(name) === applicationId)
   if (internalTopics.length > 0) await topics.delete(internalTopics)
 }
 

@@ -1,4 +1,5 @@
 import { sleep } from '@ottla/base'
+import { sqlApplicationOf } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError, type PartitionOffset, type TopicPartition } from '@ottla/client'
 import { boundsOf } from './history.ts'
 
@@ -40,7 +41,7 @@ export async function untilProcessed(
   const all = (await poll(() => topics.list({ internal: true }))) ?? []
   const repartitionTopics = all
     .map(({ name }) => name)
-    .filter((name) => name.startsWith(`${applicationId}-`) && /-(?:repartition|topic)$/.test(name))
+    .filter((name) => sqlApplicationOf(name) === applicationId && /-(?:repartition|topic)$/.test(name))
   for (const _round of repartitionTopics) await untilCommitted(await poll(() => offsets.list(repartitionTopics, 'end')))
 }
 

@@ -40,7 +40,7 @@ const keyBytes: Serde<string> = {
  */
 export async function topologyOf(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
   const { statement, sources, sink, unmask } = query
-  refuseControlTopic(sink.topic)
+  await refuseControlTopic(sink.topic, environment)
   const { select } = (await withQuota(environment.cpu, () => parse(statement))) as InsertSelect
   const reader = await copyReader(select, [], { ...environment, unmask }, false)
   const { onProblem, cpu } = environment

@@ -6,6 +6,7 @@
  *   MISMATCHED_ENDPOINT_TYPE if the request is meant for a controller. For an unknown type it is
  *   UNSUPPORTED_ENDPOINT_TYPE.
  * - v2: on request, the response also lists fenced brokers.
+ * - Only in Ottla: a request with `SECURITY_CONTEXT_TAG` also gets its principal and the names of control resources.
  */
 import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'
 import {
@@ -16,6 +17,8 @@ import {
   type DescribeClusterResponse,
   DescribeClusterResponseType,
   ErrorCode,
+  SECURITY_CONTEXT_TAG,
+  type SecurityContext,
 } from '@ottla/protocol'
 import { addressOf } from '../cluster/leader-endpoint.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
@@ -61,9 +64,23 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
     controllerId: randomLiveBrokerId(call),
     brokers,
     clusterAuthorizedOperations: includeClusterAuthorizedOperations ? operationsOn(call) : OPERATIONS_NOT_REQUESTED,
+    unknownTags:
+      request.unknownTags?.some(({ tag }) => tag === SECURITY_CONTEXT_TAG) === true
+        ? [{ tag: SECURITY_CONTEXT_TAG, data: Buffer.from(JSON.stringify(securityContextOf(call))) }]
+        : null,
   })
 }
 
 function operationsOn(call: Call): number {
   return isAllowedOnCluster(call, 'DESCRIBE') ? allowedOperations(call, 'CLUSTER', [CLUSTER_NAME])(CLUSTER_NAME) : 0
+}
+
+function securityContextOf(call: Call): SecurityContext {
+  const { controlResources, staticUsers } = call.broker
+  return {
+    principal: call.principal,
+    controlTopics: [...controlResources.topics],
+    controlGroups: [...controlResources.groups],
+    staticUsers: isAllowedOnCluster(call, 'DESCRIBE') ? staticUsers : null,
+  }
 }

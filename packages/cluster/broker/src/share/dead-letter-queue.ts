@@ -6,7 +6,7 @@
  */
 
 import { LoopBudget } from '@ottla/base'
-import { isControlTopic } from '@ottla/base/system-topics'
+import { type ControlResources, isControlTopic } from '@ottla/base/system-topics'
 import type { ActiveController } from '@ottla/controller'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
@@ -32,6 +32,7 @@ const OMITTED_HEADER = '__dlq.errors.payload.omitted'
 
 export interface DeadLetterQueueOptions extends TopicWriter {
   readonly controller: ActiveController
+  readonly controlResources: ControlResources
 }
 
 export class DeadLetterQueue {
@@ -71,7 +72,7 @@ export class DeadLetterQueue {
     const brokerValue = (name: string): string | null => metadata.configs.brokerValue(name)
     const prefix = brokerValue('errors.deadletterqueue.topic.name.prefix') ?? ''
     if (topic.startsWith('__')) return `${topic} is the name of an internal topic`
-    if (isControlTopic(topic)) return `${topic} is a control topic`
+    if (isControlTopic(topic, this.#options.controlResources)) return `${topic} is a control topic`
     if (!topic.startsWith(prefix)) return `the name of the topic ${topic} must begin with ${prefix}`
     if (metadata.image.topics.topic(topic) !== undefined) {
       const overrides = metadata.newest.configs.of(ConfigResourceType.TOPIC, topic)

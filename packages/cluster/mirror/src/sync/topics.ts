@@ -2,8 +2,9 @@
 
 import { ZERO_UUID } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
-import { topicPolicy } from '@ottla/base/system-topics'
+import { type ControlResources, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
+import { fetchControlResources } from '@ottla/client/internal'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   CreatePartitionsRequestType,
@@ -27,7 +28,8 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
   if (other !== undefined)
     throw new Error(`the source cluster id changed from ${other.topicState.sourceClusterId} to ${clusterId}`)
   const mirrored = new Map(pass.topics().map((one) => [one.topic.name, one]))
-  const listed = selectTopics(pass, await source.admin().topics.list(pass.call), new Set(mirrored.keys()))
+  const control = [broker.controlResources, await fetchControlResources(source.engine)]
+  const listed = selectTopics(pass, await source.admin().topics.list(pass.call), new Set(mirrored.keys()), control)
   if (listed.length === 0)
     pass.warnings.push(`no source topic matches ${pass.link.topics}, or the mirror is not authorized to describe it`)
   const configs = await sourceConfigs(
@@ -57,15 +59,23 @@ function selectTopics(
   { link, warnings }: SyncPass,
   topics: readonly TopicInfo[],
   mirrored: ReadonlySet<string>,
+  control: readonly ControlResources[],
 ): TopicInfo[] {
   const included = new Pattern(link.topics)
   const excluded = new Pattern(link.exclude ?? '')
   const selected: TopicInfo[] = []
   for (const topic of topics) {
     const { name } = topic
-    const { mirror, owner } = topicPolicy(name)
+    const { mirror, owner, isControl } = topicPolicy(name)
     const isRequested = mirror === 'with-schemas' ? link.schemas : included.matches(name) && !excluded.matches(name)
     if (!isRequested && !mirrored.has(name)) continue
+    const isCustomControl = !isControl && control.some((custom) => custom.topics.has(name))
+    if (isCustomControl && !mirrored.has(name) && !link.topics.replaceAll('\\.', '.').split('|').includes(name)) {
+      warnings.push(
+        `topic ${name} is not mirrored, because it is a control topic. Add '|${name}' to --topics or --exclude`,
+      )
+      continue
+    }
     if (mirror !== 'never') selected.push(topic)
     else if (owner === null)
       warnings.push(

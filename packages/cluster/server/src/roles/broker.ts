@@ -1,4 +1,5 @@
 /** The broker role of a node: its partitions, its coordinators and its membership in the cluster. */
+
 import {
   Broker,
   BrokerLifecycle,
@@ -18,7 +19,9 @@ import type { MetadataImage } from '@ottla/metadata'
 import { nodeSettingsOf } from '../config/settings.ts'
 import { logWorldOf, type NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
+import { authorizerSettings, controlResourcesOf } from '../security/authorizer.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
+import { plainUsersOf } from '../security/sasl-settings.ts'
 import { wasTiered } from '../storage/remote-storage.ts'
 import type { Storage } from '../storage/storage.ts'
 import { guardedFromUnknownFeatures } from '../storage/unknown-features.ts'
@@ -92,6 +95,11 @@ export class NodeBroker {
       metadata: view,
       logs,
       kraftVersion: () => log.voters.kraftVersion,
+      controlResources: controlResourcesOf(config.properties),
+      staticUsers: {
+        superUsers: config.hasAuthorizer ? [...authorizerSettings(config).superUsers] : [],
+        plainUsers: plainUsersOf(config),
+      },
       tokenHmac: tokenHmacOf(config, world),
       checkSecurityConfigs: world.security?.checkConfigs,
       recordRules: context.options.recordRules,

@@ -1,6 +1,6 @@
 /** A broker with an authorizer, on the real network. */
 import { Kafka } from '@ottla/client'
-import { anyBroker } from '@ottla/client/internal'
+import { anyBroker, fetchSecurityContext } from '@ottla/client/internal'
 import * as protocol from '@ottla/protocol'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
@@ -157,4 +157,18 @@ it('DELETE for the cluster covers a control topic only for administrators', asyn
   await expect(topics.delete('_dek_registry_keys')).rejects.toMatchObject(UNAUTHORIZED)
   await admin.acls.create({ ...ON_CLUSTER, operation: 'alter' })
   await topics.delete('_dek_registry_keys')
+})
+
+it('renews a session without waiting for queued guesses', async () => {
+  let checked = 0
+  const guesses = Array.from({ length: 20 }, () => node.users!.find('carol', 'wrong', '10.0.0.1').then(() => checked++))
+  expect(await node.users!.find('carol', 'c', '10.0.0.2', true)).toMatchObject({ principal: 'User:carol' })
+  expect(checked).toBeLessThan(10)
+  await Promise.all(guesses)
+})
+
+it('lists its static users only with DESCRIBE for the cluster', async () => {
+  const own = { principal: 'User:carol', controlTopics: ['team-configs'], staticUsers: null }
+  expect(await fetchSecurityContext(login('carol', 'c').engine)).toMatchObject(own)
+  expect((await fetchSecurityContext(login('admin', 'a').engine))!.staticUsers!.plainUsers).toContain('User:carol')
 })

@@ -21,11 +21,12 @@ export function authorizerSettings({ properties }: BrokerConfig): AuthorizerSett
     if (!user.includes(':')) throw ConfigError.invalid('super.users', user, 'write User:NAME;User:NAME')
   }
   const allows = (properties.get('allow.everyone.if.no.acl.found') ?? '').trim().toLowerCase() === 'true'
-  return { superUsers: new Set(superUsers), allowsWithoutAcl: allows, controlResources: controlResourcesOf(properties) }
+  const controlResources = flagOf({ properties }, PROTECT_CONTROL_KEY, true) ? controlResourcesOf(properties) : null
+  return { superUsers: new Set(superUsers), allowsWithoutAcl: allows, controlResources }
 }
 
-function controlResourcesOf(properties: BrokerConfig['properties']): ControlResources | null {
-  if (!flagOf({ properties }, PROTECT_CONTROL_KEY, true)) return null
+/** Throws ConfigError. */
+export function controlResourcesOf(properties: BrokerConfig['properties']): ControlResources {
   const namesOf = (key: string): string[] => {
     const names = splitList(properties.get(key))
     const pattern = names.find((name) => name.includes('*'))

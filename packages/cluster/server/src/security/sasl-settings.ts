@@ -103,6 +103,14 @@ export function peerAuthenticator(
   return authenticatorOf(login, { cryptography: security!.cryptography, random })
 }
 
+/** The principals that can log in with PLAIN on any listener. */
+export function plainUsersOf(config: BrokerConfig): string[] {
+  return config.listeners
+    .filter(({ securityProtocol }) => securityProtocol.startsWith('SASL'))
+    .filter(({ name }) => (config.ofListener(name, 'sasl.enabled.mechanisms') as readonly string[]).includes('PLAIN'))
+    .flatMap(({ name }) => Array.from(passwordsOf(config, name).keys(), (user) => `User:${user}`))
+}
+
 function passwordsOf(config: BrokerConfig, listener: string): ReadonlyMap<string, string> {
   const users = [...(jaasOf(config, listener, 'PLAIN') ?? [])].filter(([name]) => name.startsWith('user_'))
   if (users.length > 0) return new Map(users.map(([name, password]) => [name.slice('user_'.length), password]))

@@ -1,5 +1,6 @@
 /** The request pipeline: CORS, authentication, audit, limits, routing and the response. */
 
+import { fetchControlResources } from '@ottla/client/internal'
 import {
   type App,
   audit,
@@ -14,6 +15,7 @@ import {
 } from '@ottla/http'
 import { alreadySent, Quota } from '@ottla/http/light'
 import type { ImpersonationOptions } from '@ottla/service-kit'
+import { requireUserGroup } from '../control-resources.ts'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { Meters } from '../meters.ts'
 import { TokenProducers, type Tokens } from '../tokens.ts'
@@ -74,8 +76,10 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
     app.on(route.method, route.path, ...middleware, async (c) => {
       if (c.env.incoming.method === 'HEAD') throw new GatewayError(405, 'Use GET. HEAD would lose the records')
       using memory = new RequestMemory(memoryQuota, c.get('user'))
-      const exchange = new Exchange(c, shared, memory)
+      const control = await fetchControlResources(c.get('user').caller.kafka.engine)
+      const exchange = new Exchange(c, shared, memory, control)
       checkParameters(exchange.params, exchange.query, route.query ?? {})
+      if (exchange.params['group'] !== undefined) requireUserGroup(exchange.params['group'], control)
       if (exchange.grant !== null && route.acceptsTokens !== true)
         throw new GatewayError(40_301, 'A token does not allow this call')
       if (route.isAudited === true) c.env.onChange?.(`${route.method} ${route.path}`, 'GATEWAY', undefined)

@@ -1,8 +1,10 @@
 /** Server-sent events, and the tokens for them. */
+
 import { stringifyJson } from '@ottla/base'
 import { rightsOfTopics } from '@ottla/client/internal'
 import { SAFE_HEADERS } from '@ottla/http'
 import * as v from 'valibot'
+import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
 import type { FeedManager, ListenOptions } from '../live/live.ts'
 import { checkGrant, grantedKeys, type Tokens } from '../tokens.ts'
@@ -60,7 +62,7 @@ export function eventRoutes(live: FeedManager, tokens: Tokens): Route[] {
 async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
   const { caller, clock } = exchange
   const { read, write, keys, ttlSeconds } = await exchange.json(NewToken)
-  const names = [...new Set([...read, ...write])]
+  const names = [...new Set([...read, ...write])].map((name) => requireUserTopic(name, exchange.control))
   if (names.length === 0)
     throw new GatewayError(422, 'Specify the topics that the token grants access to in `read` or `write`')
   const rights = await rightsOfTopics(caller.kafka.engine, names)
@@ -77,7 +79,7 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
 
 async function stream(exchange: Exchange, live: FeedManager): Promise<null> {
   const { incoming, outgoing, caller, grant, query, params } = exchange
-  const topics = params['topic']!.split(',').map(topicName)
+  const topics = params['topic']!.split(',').map((name) => topicName(name, exchange.control))
   for (const topic of topics) checkGrant(grant, 'read', topic)
   const listener = await live.listen(caller, {
     topics,

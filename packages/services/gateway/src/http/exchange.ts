@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '@ottla/base'
+import { type ControlResources } from '@ottla/base/system-topics'
 import { type Context, parseJsonBody, readBody, SAFE_HEADERS, validateInput } from '@ottla/http'
 import type { Caller } from '@ottla/service-kit'
 import type * as v from 'valibot'
@@ -40,10 +41,11 @@ export class Exchange {
   readonly clock: Clock
   readonly shared: SharedState
   readonly memory: RequestMemory
+  readonly control: ControlResources
   /** The bytes that `json` has read. */
   body: Buffer = NO_BODY
 
-  constructor(c: Context<object, Sender>, shared: SharedState, memory: RequestMemory) {
+  constructor(c: Context<object, Sender>, shared: SharedState, memory: RequestMemory, control: ControlResources) {
     this.incoming = c.env.incoming
     this.outgoing = c.env.outgoing
     this.caller = c.get('user').caller
@@ -53,6 +55,7 @@ export class Exchange {
     this.clock = shared.clock
     this.shared = shared
     this.memory = memory
+    this.control = control
   }
 
   get isDisconnected(): boolean {
@@ -60,7 +63,7 @@ export class Exchange {
   }
 
   get topic(): string {
-    return topicName(this.params['topic']!)
+    return topicName(this.params['topic']!, this.control)
   }
 
   get partition(): number {

@@ -1,7 +1,8 @@
 /** Validates the parameters in the path and the query. Invalid ones cause a GatewayError. */
 
 import type { IncomingMessage } from 'node:http'
-import { requireUserGroup, requireUserTopic } from '../control-resources.ts'
+import { type ControlResources } from '@ottla/base/system-topics'
+import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
 
 export const TOPIC_NAME: RegExp = /^[\w.-]{1,249}$/
@@ -16,7 +17,6 @@ export function checkParameters(path: Readonly<Record<string, string>>, query: U
   if (Object.values(path).some((text) => text.length > MAX_PARAMETER_LENGTH)) {
     throw new GatewayError(414, 'A name in the path is too long')
   }
-  if (path['group'] !== undefined) requireUserGroup(path['group'])
   for (const name of query.keys()) {
     if (name === 'token' || Object.hasOwn(known, name)) continue
     const names = Object.keys(known).join(', ') || 'none'
@@ -41,7 +41,7 @@ export function partitionIndex(text: string): number {
   throw new GatewayError(404, 'The partition must be a number')
 }
 
-export function topicName(text: string): string {
-  if (TOPIC_NAME.test(text)) return requireUserTopic(text)
+export function topicName(text: string, control: ControlResources): string {
+  if (TOPIC_NAME.test(text)) return requireUserTopic(text, control)
   throw new GatewayError(40_401, 'The name of a topic has 1 to 249 letters, digits, dots, hyphens and underscores')
 }

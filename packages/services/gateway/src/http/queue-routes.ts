@@ -1,5 +1,7 @@
 /** A topic as a queue. */
+
 import * as v from 'valibot'
+import { requireUserTopic } from '../control-resources.ts'
 import type { Queues } from '../queue/queues.ts'
 import { applyAcknowledgements, parseReceipt, receiptText } from '../queue/receipt.ts'
 import { mayDecrypt, recordJson } from '../records/to-json.ts'
@@ -53,6 +55,7 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
   const { caller } = exchange
   const group = exchange.params['group']!
   const body = await exchange.json(Receive)
+  requireUserTopic(body.topic, exchange.control)
   const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic) }
   const received = await queues.receive(caller, { ...body, group, isDisconnected: () => exchange.isDisconnected })
   if (received === null) return { json: '{"records":[],"receipt":null}' }

@@ -2,7 +2,6 @@
 
 import type { RouteSpec } from '@ottla/http'
 import * as v from 'valibot'
-import { requireUserTopic } from '../control-resources.ts'
 import type { Exchange } from './exchange.ts'
 import { TOPIC_NAME } from './parameters.ts'
 
@@ -54,10 +53,10 @@ export function list<T>(item: v.GenericSchema<unknown, T>, min: number, max: num
 }
 
 export const int32: v.GenericSchema<unknown, number> = integerRange(0, 2 ** 31 - 1)
+/** The handler must pass the name to `requireUserTopic`. */
 export const topicField: v.GenericSchema<unknown, string> = v.pipe(
   v.string(),
   v.regex(TOPIC_NAME, 'must be the name of a topic'),
-  v.transform(requireUserTopic),
 )
 
 export const MAX_RECORDS = 10_000

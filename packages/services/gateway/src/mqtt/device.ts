@@ -3,9 +3,11 @@
 import { randomUUID } from 'node:crypto'
 import { type Clock, drained, type Meter, Mutex } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
+import { fetchControlResources } from '@ottla/client/internal'
 import type { Authenticator } from '@ottla/http/auth'
 import type { Caller } from '@ottla/service-kit'
 import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
+import { requireUserTopic } from '../control-resources.ts'
 import { gatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
 import { MqttError, Reason, toMqttError } from './errors.ts'
@@ -217,6 +219,7 @@ export class Device {
   async #toRecord(message: Message): Promise<Outgoing> {
     const topic = this.#host.routes.topicOf(message.topic)
     const { engine } = this.#caller!.kafka
+    requireUserTopic(topic, await fetchControlResources(engine))
     if (engine.metadata.topic(topic) === null) await engine.topics([topic])
     return { topic, record: recordOf(message, this.#clientId) }
   }

@@ -341,7 +341,14 @@ it('logs a limited number of warnings, and counts the others', async () => {
   expect([log.mock.calls.length, log.mock.lastCall]).toEqual([61, ['warn', 'refused', { warningsLeftOut: 40 }]])
 })
 
-it('routes nothing to a control topic', () => {
-  expect(() => new Routes([]).topicOf('connect-configs/a')).toThrow('control topic')
+it('routes nothing to a control topic', async () => {
+  const topics = ['connect-configs', 'jobs']
+  await using cluster = await startKafka({ mqtt: true, topics, config: { 'ottla.control.topics': 'jobs' } })
+  for (const topic of topics) {
+    const device = new Probe(cluster.mqttUrl)
+    await device.connect()
+    device.publish(`${topic}/a`, 'x')
+    expect(JSON.stringify(await device.next())).toContain('control topic')
+  }
   expect(() => new Routes(['#=_schemas'])).toThrow('control topic')
 })

@@ -1,4 +1,5 @@
 /** Maps MQTT topics to Kafka topics. */
+import { DEFAULT_CONTROL_RESOURCES } from '@ottla/base/system-topics'
 import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
 import { MqttError, Reason } from './errors.ts'
@@ -16,7 +17,8 @@ export class Routes {
       const topic = route.slice(at + 1)
       const isLevel = (level: string, index: number): boolean =>
         level === '+' || (level === '#' && index === filter.length - 1) || !/[+#]/.test(level)
-      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) return { filter, topic: requireUserTopic(topic) }
+      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic))
+        return { filter, topic: requireUserTopic(topic, DEFAULT_CONTROL_RESOURCES) }
       throw new GatewayError(400, `"${route}" is not a route: use MQTT_FILTER=TOPIC, such as rooms/+/heat=heat`)
     })
   }
@@ -29,7 +31,7 @@ export class Routes {
     }
     const levels = name.split('/')
     if (this.#routes.length === 0) {
-      if (KAFKA_TOPIC.test(levels[0]!)) return requireUserTopic(levels[0]!)
+      if (KAFKA_TOPIC.test(levels[0]!)) return levels[0]!
       throw new MqttError(
         Reason.badTopic,
         'The first topic level must name a Kafka topic, unless the gateway has a route',

@@ -1,7 +1,10 @@
 /** Consumers, as in version 2 of the REST Proxy. */
+
 import { randomUUID } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
+import { type TopicPartition } from '@ottla/client'
 import * as v from 'valibot'
+import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { fields, int32, integerRange, list, type Reply, type Route, reply, topicField } from '../http/route.ts'
@@ -55,7 +58,7 @@ const seekTo = (to: 'earliest' | 'latest', end: string): InstanceRoute => ({
   summary: `Moves a consumer to the ${end} of partitions`,
   body: Partitions,
   handle: async (exchange, instance) => {
-    for (const one of (await exchange.json(Partitions)).partitions) instance.seek(one, to)
+    for (const one of await readPartitions(exchange)) instance.seek(one, to)
   },
 })
 
@@ -69,6 +72,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
       const { topics, topic_pattern: pattern } = await exchange.json(Subscribe)
       if (topics != null && pattern != null) throw subscriptionConflictError()
       if (topics == null && pattern == null) throw new GatewayError(422, 'Send `topics` or `topic_pattern`')
+      for (const topic of topics ?? []) requireUserTopic(topic, exchange.control)
       await instance.subscribe(topics == null ? { pattern: pattern! } : { topics })
     },
   },
@@ -91,7 +95,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     summary: 'Assigns partitions',
     body: Partitions,
     handle: async (exchange, instance) => {
-      await instance.assign((await exchange.json(Partitions)).partitions)
+      await instance.assign(await readPartitions(exchange))
     },
   },
   {
@@ -110,6 +114,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     example: [],
     handle: async (exchange, instance) => {
       const given = (await exchange.json(Commit)).offsets ?? null
+      for (const { topic } of given ?? []) requireUserTopic(topic, exchange.control)
       await instance.commit(given?.map((one) => ({ ...one, offset: one.offset + 1, metadata: one.metadata ?? '' })))
       return reply([])
     },
@@ -120,8 +125,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     summary: 'Returns the committed offsets of the partitions in the body',
     body: Partitions,
     example: { offsets: [{ ...PARTITION_EXAMPLE, offset: 8, metadata: '' }] },
-    handle: async (exchange, instance) =>
-      reply({ offsets: await instance.committed((await exchange.json(Partitions)).partitions) }),
+    handle: async (exchange, instance) => reply({ offsets: await instance.committed(await readPartitions(exchange)) }),
   },
   {
     method: 'POST',
@@ -191,4 +195,10 @@ async function create(exchange: Exchange, instances: Instances, ownUrl: string |
   const isSecure = (incoming.socket as TLSSocket).encrypted || incoming.headers['x-forwarded-proto'] === 'https'
   const origin = ownUrl ?? `${isSecure ? 'https' : 'http'}://${incoming.headers.host}`
   return reply({ instance_id: id, base_uri: origin + path })
+}
+
+async function readPartitions(exchange: Exchange): Promise<TopicPartition[]> {
+  const { partitions } = await exchange.json(Partitions)
+  for (const { topic } of partitions) requireUserTopic(topic, exchange.control)
+  return partitions
 }

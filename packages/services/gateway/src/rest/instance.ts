@@ -2,8 +2,10 @@
 
 import { type Clock, Mutex, settledWithin } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
-import { isControlTopic } from '@ottla/base/system-topics'
+import { type ControlResources, isControlTopic } from '@ottla/base/system-topics'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
+import { fetchControlResources } from '@ottla/client/internal'
+import { type Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { requirePartition, sizeOf } from '../records/read.ts'
@@ -43,8 +45,11 @@ export class Instance {
   readonly #delivered = new Map<string, OffsetAndMetadata>()
   #wake: (() => void) | null = null
   readonly #mutex = new Mutex()
+  readonly #prefetchQuota: Quota
+  #isReading = false
 
-  constructor(caller: Caller, groupId: string, settings: InstanceSettings) {
+  constructor(caller: Caller, groupId: string, settings: InstanceSettings, prefetchQuota: Quota) {
+    this.#prefetchQuota = prefetchQuota
     this.caller = caller
     this.settings = settings
     this.#groupId = groupId
@@ -64,14 +69,16 @@ export class Instance {
     if (subscription === null || 'topics' in subscription) return subscription?.topics ?? []
     const pattern = new Pattern(subscription.pattern)
     const all = await this.caller.kafka.engine.allTopics()
+    const control = await fetchControlResources(this.caller.kafka.engine)
     return all
-      .filter(({ name, isInternal }) => !isInternal && !isControlTopic(name) && pattern.matches(name))
+      .filter(({ name, isInternal }) => !isInternal && !isControlTopic(name, control) && pattern.matches(name))
       .map(({ name }) => name)
   }
 
   async subscribe(subscription: Subscription): Promise<void> {
     if (this.#subscription === null && this.assignment.length > 0) throw subscriptionConflictError()
-    const topics = 'topics' in subscription ? subscription.topics : [new LinearRegExp(subscription.pattern)]
+    const control = await fetchControlResources(this.caller.kafka.engine)
+    const topics = 'topics' in subscription ? subscription.topics : [new LinearRegExp(subscription.pattern, control)]
     await this.stop()
     this.#subscription = subscription
     const joined = Promise.withResolvers<void>()
@@ -101,13 +108,38 @@ export class Instance {
     if (!this.#isAssigned(location)) {
       throw new GatewayError(40_903, `This consumer does not have partition ${location.partition} of ${location.topic}`)
     }
-    this.#prefetched.delete(keyOf(location))
+    this.#dropPrefetched(keyOf(location))
     this.#delivered.delete(keyOf(location))
     this.#consumer!.seek(location, to)
   }
 
   /** Waits for records until the timeout, even during a rebalance. Pass the result to `settle`. */
   async take(timeoutMs: number, maxBytes: number, isDisconnected: () => boolean): Promise<ConsumerRecord[]> {
+    this.#isReading = true
+    try {
+      return await this.#take(timeoutMs, maxBytes, isDisconnected)
+    } finally {
+      this.#isReading = false
+      this.#enforcePrefetchQuota()
+    }
+  }
+
+  /** Beyond its user's quota, an instance holds records only during a read. The next read fetches the rest again. */
+  #enforcePrefetchQuota(): void {
+    for (const [key, { records, at }] of this.#prefetched) {
+      if (this.#isReading || this.#prefetchQuota.violation(this.caller) === null) return
+      const { topic, partition, offset } = records[at]!
+      this.#dropPrefetched(key)
+      if (this.#isAssigned({ topic, partition })) this.#consumer!.seek({ topic, partition }, offset)
+    }
+  }
+
+  #dropPrefetched(key: string): void {
+    this.#prefetchQuota.release(this.caller, this.#prefetched.get(key)?.size ?? 0)
+    this.#prefetched.delete(key)
+  }
+
+  async #take(timeoutMs: number, maxBytes: number, isDisconnected: () => boolean): Promise<ConsumerRecord[]> {
     if (this.#consumer === null) throw new GatewayError(40_903, 'Subscribe to topics or assign partitions first')
     const untilMs = this.#clock.monotonic() + timeoutMs
     // A later commit supersedes a failed one, unless the caller is not authorized.
@@ -129,7 +161,7 @@ export class Instance {
           if (taken.length > 0 && (bytes > maxBytes || memory > 2 * MAX_PREFETCH_BYTES)) return taken
           taken.push(record)
         }
-        this.#prefetched.delete(key)
+        this.#dropPrefetched(key)
       }
       if (this.#failure !== null && taken.length === 0) throw this.#failure
       this.#consumer.resume(this.assignment)
@@ -155,7 +187,7 @@ export class Instance {
       if (at < count) this.#delivered.set(key, { topic, partition, offset: offset + 1 })
       else {
         assigned.delete(key)
-        this.#prefetched.delete(key)
+        this.#dropPrefetched(key)
         this.#consumer!.seek({ topic, partition }, offset)
       }
     }
@@ -186,7 +218,7 @@ export class Instance {
       this.#subscription = null
       this.#failure = null
       this.#skipNotice = null
-      this.#prefetched.clear()
+      for (const key of this.#prefetched.keys()) this.#dropPrefetched(key)
       this.#delivered.clear()
       await consumer?.close()
     }
@@ -195,7 +227,7 @@ export class Instance {
   #start(topics: readonly (string | RegExp)[], onPartitionsAssigned: () => void): Promise<void> {
     const forget = (locations: readonly TopicPartition[]): void => {
       for (const location of locations) {
-        this.#prefetched.delete(keyOf(location))
+        this.#dropPrefetched(keyOf(location))
         this.#delivered.delete(keyOf(location))
       }
     }
@@ -228,7 +260,12 @@ export class Instance {
           consumer.pause([batch])
           if (prefetchedBytes > MAX_PREFETCH_BYTES || this.#prefetched.has(key))
             consumer.seek(batch, records[0]!.offset)
-          else this.#prefetched.set(key, { records, at: 0, size: records.reduce((sum, one) => sum + sizeOf(one), 0) })
+          else {
+            const size = records.reduce((sum, one) => sum + sizeOf(one), 0)
+            this.#prefetched.set(key, { records, at: 0, size })
+            this.#prefetchQuota.charge(this.caller, size)
+            this.#enforcePrefetchQuota()
+          }
           this.#wake?.()
         },
       })
@@ -246,9 +283,11 @@ export class Instance {
 /** The consumer takes a RegExp. But a caller's pattern must run in linear time, and match whole names as in Java. */
 class LinearRegExp extends RegExp {
   readonly #pattern: Pattern
+  readonly #control: ControlResources
 
-  constructor(source: string) {
+  constructor(source: string, control: ControlResources) {
     super('')
+    this.#control = control
     try {
       this.#pattern = Pattern.ofConfig(source)
     } catch (error) {
@@ -257,7 +296,7 @@ class LinearRegExp extends RegExp {
   }
 
   override [Symbol.search](name: string): number {
-    return !isControlTopic(name) && this.#pattern.matches(name) ? 0 : -1
+    return !isControlTopic(name, this.#control) && this.#pattern.matches(name) ? 0 : -1
   }
 }
 

@@ -8,6 +8,7 @@ import { Instance, type InstanceSettings } from './instance.ts'
 
 const IDLE_TIMEOUT_MS = 5 * 60_000
 const MAX_WAITING_CALLS = 16
+const PREFETCH_CAPACITY_BYTES = 256 * 1024 * 1024
 
 interface InstanceEntry {
   readonly instance: Instance
@@ -19,6 +20,7 @@ interface InstanceEntry {
 export class Instances {
   readonly #entries = new Map<string, InstanceEntry>()
   readonly #quota = new Quota({ resource: 'consumers', capacity: 500, perPrincipal: 100, exhaustedStatus: 429 })
+  readonly #prefetchQuota = new Quota({ resource: 'prefetched bytes', capacity: PREFETCH_CAPACITY_BYTES })
 
   /** Throws GatewayError. */
   create(caller: Caller, group: string, name: string, settings: InstanceSettings): void {
@@ -26,7 +28,7 @@ export class Instances {
     if (caller.endReason !== null) throw caller.endReason
     if (this.#entries.has(key)) throw new GatewayError(40_902, 'This group has a consumer with this name already')
     this.#quota.check(caller)
-    const instance = new Instance(caller.hold(), group, settings)
+    const instance = new Instance(caller.hold(), group, settings, this.#prefetchQuota)
     const drop = (): void => {
       if (!caller.onEnd.delete(drop)) return
       this.#entries.delete(key)

@@ -21,9 +21,11 @@ export const metadataRoutes: readonly Route[] = [
     path: '/topics',
     summary: 'Lists the topics',
     example: ['orders'],
-    handle: async ({ caller }) => {
+    handle: async ({ caller, control }) => {
       const topics = await caller.kafka.engine.allTopics()
-      return reply(topics.flatMap(({ name, isInternal }) => (isInternal || isControlTopic(name) ? [] : name)).sort())
+      return reply(
+        topics.flatMap(({ name, isInternal }) => (isInternal || isControlTopic(name, control) ? [] : name)).sort(),
+      )
     },
   },
   {

@@ -32,26 +32,33 @@ export const clusterTools: readonly Tool[] = [
     'list_topics',
     'The topics with their partitions, replication factor, number of records, size, and time of the last write',
     { contains: CONTAINS, internal: v.optional(v.pipe(v.boolean(), v.description('Also list internal topics'))) },
-    async ({ contains = '', internal = false }, { get }) => ({
-      topics: (await get('listTopics', {})).topics
-        .filter(({ name, isInternal }) => name.includes(contains) && (internal || !isInternal) && !isControlTopic(name))
-        .map(({ name, partitions, replicas, records, bytes, lastWrite, health }) => ({
-          name,
-          partitions,
-          replicationFactor: replicas,
-          records,
-          bytes,
-          lastWrite,
-          health,
-        })),
-    }),
+    async ({ contains = '', internal = false }, { get, controlResources }) => {
+      const control = await controlResources()
+      return {
+        topics: (await get('listTopics', {})).topics
+          .filter(
+            ({ name, isInternal }) =>
+              name.includes(contains) && (internal || !isInternal) && !isControlTopic(name, control),
+          )
+          .map(({ name, partitions, replicas, records, bytes, lastWrite, health }) => ({
+            name,
+            partitions,
+            replicationFactor: replicas,
+            records,
+            bytes,
+            lastWrite,
+            health,
+          })),
+      }
+    },
   ),
   tool(
     'describe_topic',
     'One topic: its owner and description, the schemas of its keys and values, its configs that are not defaults, the groups that read it, and the offsets and replicas of its partitions',
     { topic: TOPIC },
-    async (path, { get }) => {
-      if (isControlTopic(path.topic)) throw new Error(`${path.topic} is a control topic, which this server omits`)
+    async (path, { get, controlResources }) => {
+      if (isControlTopic(path.topic, await controlResources()))
+        throw new Error(`${path.topic} is a control topic, which this server omits`)
       const { topic, parts, readers } = await get('getTopic', path)
       const [catalog, schemas, configs] = await Promise.all([
         orReason(
@@ -77,19 +84,23 @@ export const clusterTools: readonly Tool[] = [
     'list_groups',
     `The consumer groups with their status and lag, the largest lag first. ${LAG}`,
     { contains: CONTAINS },
-    async ({ contains = '' }, { get }) => ({
-      groups: (await get('listGroups', {})).groups
-        .filter(({ id }) => id.includes(contains) && !isControlGroup(id))
-        .toSorted((one, other) => Number(other.unread) - Number(one.unread))
-        .map(withoutCharts),
-    }),
+    async ({ contains = '' }, { get, controlResources }) => {
+      const control = await controlResources()
+      return {
+        groups: (await get('listGroups', {})).groups
+          .filter(({ id }) => id.includes(contains) && !isControlGroup(id, control))
+          .toSorted((one, other) => Number(other.unread) - Number(one.unread))
+          .map(withoutCharts),
+      }
+    },
   ),
   tool(
     'describe_group',
     `One consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
     { group: text('The id of a group') },
-    async (path, { get }) => {
-      if (isControlGroup(path.group)) throw new Error(`${path.group} is a service's group, which this server omits`)
+    async (path, { get, controlResources }) => {
+      if (isControlGroup(path.group, await controlResources()))
+        throw new Error(`${path.group} is a service's group, which this server omits`)
       const { group, state, members, parts, deadLetters } = await get('getGroup', path)
       return { group: withoutCharts(group), state, deadLetterTopic: deadLetters, members, partitions: parts }
     },

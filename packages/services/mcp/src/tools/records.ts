@@ -1,7 +1,7 @@
 /** The tools that read records. None of them joins a group, commits an offset, or can unmask a field. */
 
 import { isUtf8 } from 'node:buffer'
-import { topicPolicy } from '@ottla/base/system-topics'
+import { type ControlResources, isControlTopic, topicPolicy } from '@ottla/base/system-topics'
 import type { FoundRecords, Payload, RecordRow } from '@ottla/console'
 import * as v from 'valibot'
 import { integer, PARTITION, TOPIC, type Tool, type ToolCall, text, tool } from './tool.ts'
@@ -39,8 +39,8 @@ export const recordTools: readonly Tool[] = [
     'get_record',
     'One record with its key, value and headers, and the groups that have read it',
     { topic: TOPIC, partition: PARTITION, offset: OFFSET },
-    async ({ topic, partition, offset }, { get }) => {
-      checkTopic(topic)
+    async ({ topic, partition, offset }, { get, controlResources }) => {
+      checkTopic(topic, await controlResources())
       const path = { topic, partition: String(partition), offset: String(offset) }
       const record = await get('getRecord', path)
       const headers = record.headers.map(({ name, value }) => ({ name, value: renderPayload(value) }))
@@ -51,14 +51,16 @@ export const recordTools: readonly Tool[] = [
     'query_sql',
     'Runs one SELECT over the records that topics have now, in the dialect of ksqlDB. It reads the streams and tables of the SQL server, and each topic without a declaration. Example: select region, count(*), sum(total) from orders group by region',
     { query: text('One SELECT statement'), limit: v.optional(integer('The most rows. Default 50', 1, 1000)) },
-    ({ query, limit = 50 }, { sql, signal }) => sql(query, { limit, signal, checkTopic }),
+    async ({ query, limit = 50 }, { sql, signal, controlResources }) => {
+      const control = await controlResources()
+      return await sql(query, { limit, signal, checkTopic: (topic) => checkTopic(topic, control) })
+    },
   ),
 ]
 
 /** Keeps connector passwords, encryption keys and the audit log out of prompts, and agents out of the services. */
-export function checkTopic(topic: string): void {
-  const { isSecret, isControl } = topicPolicy(topic)
-  if (!isSecret && !isControl) return
+export function checkTopic(topic: string, control: ControlResources): void {
+  if (!topicPolicy(topic).isSecret && !isControlTopic(topic, control)) return
   throw new Error(
     `${topic} is an internal topic, which can hold secrets. This server neither reads nor writes its records`,
   )
@@ -66,9 +68,9 @@ export function checkTopic(topic: string): void {
 
 async function search(
   { topic, limit = 10, ...rest }: v.InferOutput<v.StrictObjectSchema<typeof SEARCH, undefined>>,
-  { console, signal }: ToolCall,
+  { console, signal, controlResources }: ToolCall,
 ): Promise<object> {
-  checkTopic(topic)
+  checkTopic(topic, await controlResources())
   const given = Object.entries({ ...rest, limit, isolation: 'committed' })
   const query = Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
   const request = { path: { topic }, query, signal }

@@ -1,3 +1,4 @@
+import { type ControlResources } from '@ottla/base/system-topics'
 import type { Console, OperationResult, Operations } from '@ottla/console'
 import * as v from 'valibot'
 
@@ -21,6 +22,7 @@ export interface Cluster {
   ) => Promise<SqlRows>
   /** True if any of the topics has classified fields, or if that is unknown. */
   readonly hasTags: (topics: readonly string[]) => Promise<boolean>
+  readonly controlResources: () => Promise<ControlResources>
 }
 
 export interface ToolCall extends Cluster {

@@ -13,8 +13,8 @@ export const writeTools: readonly Tool[] = [
       partitions: v.optional(integer('Default: that of the brokers', 1, 1000)),
       replicationFactor: v.optional(integer('Default: that of the brokers', 1, 32_767)),
     },
-    async ({ topic, partitions, replicationFactor }, { console, signal }) => {
-      checkTopic(topic)
+    async ({ topic, partitions, replicationFactor }, { console, signal, controlResources }) => {
+      checkTopic(topic, await controlResources())
       await console.call('createTopic', {
         path: {},
         body: { name: topic, partitions, replicas: replicationFactor },
@@ -33,8 +33,8 @@ export const writeTools: readonly Tool[] = [
       headers: v.optional(v.record(v.string(), v.string())),
       withoutSchema: v.optional(v.pipe(v.boolean(), v.description('For a cluster that has no schema registry'))),
     },
-    async ({ topic, key, value, headers = {}, withoutSchema = false }, { console, get, signal }) => {
-      checkTopic(topic)
+    async ({ topic, key, value, headers = {}, withoutSchema = false }, { console, get, signal, controlResources }) => {
+      checkTopic(topic, await controlResources())
       // While the registry is down, a plain value would skip the contract and the encryption of the topic.
       const subjects = await get('getTopicSubjects', { topic }).catch((error: unknown) => {
         if (withoutSchema) return null

@@ -3,10 +3,18 @@
  * on the author's behalf later. Instead, it records which ACLs applied when a broker authorized the author, and watches
  * for changes that could revoke the permission.
  */
-import { topicPolicy, UNMASK_PREFIX } from '@ottla/base/system-topics'
+import { type ControlResources, UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { type Acl, type Kafka, KafkaError } from '@ottla/client'
-import { bindingOf, mayAlterCluster } from '@ottla/client/internal'
-import { type AclBinding, AclIndex, CLUSTER_NAME, ResourceType } from '@ottla/protocol'
+import { bindingOf, fetchControlResources, fetchSecurityContext, mayAlterCluster } from '@ottla/client/internal'
+import {
+  type AclBinding,
+  AclIndex,
+  AclOperation,
+  CLUSTER_NAME,
+  isExplicitAcl,
+  ResourceType,
+  requiresLiteralAcl,
+} from '@ottla/protocol'
 import type { Caller } from '@ottla/service-kit'
 import type { PersistentQuery } from '@ottla/sql'
 import { FORBIDDEN, ServerError } from '../errors.ts'
@@ -31,6 +39,8 @@ export interface Grant extends Permission, Hosts {
   readonly isLiteral?: boolean
   /** The author's ALTER for the cluster. The grant is not checked while that permission holds. */
   readonly exemption?: Hosts
+  /** True if the author was a super user. Used only when the responding broker does not list its super users. */
+  readonly wasSuperUser?: boolean
 }
 
 /** Resolves to null if the cluster has no authorizer. */
@@ -63,10 +73,8 @@ function aclsOf(acls: Acls, topic: string): Acl[] {
   return acls.of(ResourceType.TOPIC, topic).map(({ acl }) => acl)
 }
 
-function withoutPatternGrants(acls: readonly Acl[]): Acl[] {
-  return acls.filter(
-    ({ permission, pattern, name }) => permission === 'deny' || (pattern === 'literal' && name !== '*'),
-  )
+function withoutPatternGrants(acls: readonly Acl[], topic: string): Acl[] {
+  return acls.filter((acl) => acl.permission === 'deny' || isExplicitAcl(bindingOf(acl), topic))
 }
 
 function hostsOf(resourceAcls: readonly Acl[], principal: string, operation: Acl['operation']): Hosts {
@@ -78,44 +86,61 @@ function hostsOf(resourceAcls: readonly Acl[], principal: string, operation: Acl
   return { allowedHosts: hostsWith('allow'), deniedHosts: hostsWith('deny') }
 }
 
-function administratorHosts(acls: Acls, principal: string): Hosts {
-  const clusterAcls = acls.of(ResourceType.CLUSTER, CLUSTER_NAME).map(({ acl }) => acl)
-  return hostsOf(clusterAcls, principal, 'alter')
+function clusterAclsOf(acls: Acls): Acl[] {
+  return acls.of(ResourceType.CLUSTER, CLUSTER_NAME).map(({ acl }) => acl)
 }
 
-function grantOf(acls: Acls, principal: string, { operation, topic }: Permission): Grant {
+function administratorHosts(acls: Acls, principal: string): Hosts {
+  return hostsOf(clusterAclsOf(acls), principal, 'alter')
+}
+
+function grantOf(acls: Acls, principal: string, { operation, topic }: Permission, control: ControlResources): Grant {
   const topicAcls = aclsOf(acls, topic)
-  const literal = hostsOf(withoutPatternGrants(topicAcls), principal, operation)
-  if (topicPolicy(topic).isReadRestricted && literal.allowedHosts.length > 0)
+  const literal = hostsOf(withoutPatternGrants(topicAcls, topic), principal, operation)
+  if (requiresLiteralAcl(control, AclOperation.READ, ResourceType.TOPIC, topic) && literal.allowedHosts.length > 0)
     return { principal, operation, topic, ...literal, isLiteral: true }
   return { principal, operation, topic, ...hostsOf(topicAcls, principal, operation) }
 }
 
-/** The grants on which a query depends. A broker must have authorized the caller. Rejects with ServerError. */
-export async function grantsFor(query: PersistentQuery, caller: Caller, acls: Acls): Promise<Grant[]> {
-  const grantsOf = (principal: string): Grant[] => permissionsOf(query).map((one) => grantOf(acls, principal, one))
-  const isValid = (grants: readonly Grant[]): boolean => findRevoked(grants, acls) === null
-  const author = caller.principal.replace(/^Bearer:/, 'User:')
-  const own = grantsOf(author)
-  if (isValid(own) && own.every(({ allowedHosts }) => allowedHosts.length > 0)) return own
-  if ((await mayAlterCluster(caller.kafka.engine)) === true) {
-    const exemption = administratorHosts(acls, author)
-    // Brokers do not reveal their super users. An administrator counts as one if no ACL explains that permission.
-    return exemption.allowedHosts.length === 0 ? [] : own.map((grant) => ({ ...grant, exemption }))
-  }
-  if (isValid(own)) return own
-  // The broker may derive a token's principal from another claim, so the query depends on everyone it could be.
-  const others = caller.principal.startsWith('Bearer:')
-    ? permissionsOf(query).flatMap(({ topic }) => aclsOf(acls, topic))
-    : []
-  const grants = [...new Set(others.map(({ principal }) => principal))].map(grantsOf).filter(isValid).flat()
-  if (grants.length > 0) return grants
+/**
+ * The grants on which a query depends, or undefined without an authorizer. A broker must have authorized the caller.
+ * `kafka` is the server's client. Rejects with ServerError.
+ */
+export async function grantsFor(query: PersistentQuery, caller: Caller, kafka: Kafka): Promise<Grant[] | undefined> {
+  const acls = caller.id === '' ? null : await listAcls(kafka)
+  if (acls === null) return undefined
+  const [context, isAdministrator, control] = await Promise.all([
+    fetchSecurityContext(caller.kafka.engine),
+    mayAlterCluster(caller.kafka.engine),
+    fetchControlResources(kafka.engine),
+  ])
+  if (context?.staticUsers?.superUsers.includes(context.principal) === true)
+    return assumedGrants(query, context.principal).map((grant) => ({ ...grant, wasSuperUser: true }))
+  const principals = context === null ? possiblePrincipals(query, caller, acls) : [context.principal]
+  const grants = principals.flatMap((principal) => {
+    const own = permissionsOf(query).map((one) => grantOf(acls, principal, one, control))
+    const exemption = administratorHosts(acls, principal)
+    const isValid = findRevoked(own, acls) === null
+    if (isValid && own.every(({ allowedHosts }) => allowedHosts.length > 0)) return own
+    if (isAdministrator === true && context === null) {
+      // Apache Kafka hides its super users. An administrator counts as one if no ACL explains that permission.
+      return exemption.allowedHosts.length === 0 ? [] : own.map((grant) => ({ ...grant, exemption }))
+    }
+    return isValid ? own : []
+  })
+  if (grants.length > 0 || (isAdministrator === true && context === null)) return grants
   throw new ServerError(FORBIDDEN, 'no ACL gives you the permissions that this query needs')
 }
 
-/** For a command without recorded grants. `author` is a caller id. */
-export function assumedGrants(query: PersistentQuery, author: string): Grant[] {
-  const principal = author.replace(/^user /, 'User:')
+/** Apache Kafka may derive a token's principal from any claim, so the query depends on everyone it could be. */
+function possiblePrincipals(query: PersistentQuery, caller: Caller, acls: Acls): string[] {
+  if (!caller.principal.startsWith('Bearer:')) return [caller.principal]
+  const related = [...permissionsOf(query).flatMap(({ topic }) => aclsOf(acls, topic)), ...clusterAclsOf(acls)]
+  return [...new Set([caller.principal.replace('Bearer:', 'User:'), ...related.map(({ principal }) => principal)])]
+}
+
+/** The grants that an author needs for all hosts, if no ACLs were recorded. */
+export function assumedGrants(query: PersistentQuery, principal: string): Grant[] {
   return permissionsOf(query).map((one) => ({ ...one, principal, allowedHosts: ['*'], deniedHosts: [] }))
 }
 
@@ -128,7 +153,7 @@ function isRevoked(grant: Grant, acls: Acls): boolean {
   const { principal, operation, topic, isLiteral, exemption, allowedHosts } = grant
   if (exemption !== undefined && !isNarrowed(exemption, administratorHosts(acls, principal))) return false
   const topicAcls = aclsOf(acls, topic)
-  const now = hostsOf(isLiteral === true ? withoutPatternGrants(topicAcls) : topicAcls, principal, operation)
+  const now = hostsOf(isLiteral === true ? withoutPatternGrants(topicAcls, topic) : topicAcls, principal, operation)
   const isNoLongerOpen = allowedHosts.length === 0 && topicAcls.length > 0 && !now.allowedHosts.includes('*')
   return isNoLongerOpen || isNarrowed(grant, now)
 }

@@ -1,20 +1,30 @@
 import { LruCache, settledWithin } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
+import { fetchSecurityContext } from '@ottla/client/internal'
 import type { PersistentQuery } from '@ottla/sql'
-import type { CommandLog } from '../statements/command-log.ts'
+import { type CommandLog, type Entry } from '../statements/command-log.ts'
 import { type Acls, assumedGrants, findRevoked, listAcls } from './grants.ts'
 
 export const RECHECK_INTERVAL_MS = 2500
 const TIMEOUT_MS = 30_000
 
-/** Checks that the authors of persistent queries still have their permissions. All queries share one ACL listing. */
+/** A list is null if the cluster does not reveal it. */
+interface Listing {
+  readonly acls: Acls | null
+  readonly superUsers: readonly string[] | null
+  readonly passwordUsers: ReadonlySet<string> | null
+}
+
+/** Checks that the authors of queries still exist and have their permissions. All queries share one listing. */
 export class QueryAuthorizer {
   readonly #kafka: Kafka
   readonly #log: CommandLog
+  readonly #mechanism: string | null
   /** Keyed by catalog version, so that a new query is not checked against ACLs that predate it. */
-  readonly #listings: LruCache<number, Promise<Acls | null>>
+  readonly #listings: LruCache<number, Promise<Listing>>
 
-  constructor(kafka: Kafka, log: CommandLog) {
+  constructor(kafka: Kafka, log: CommandLog, passwordMechanism: string | null) {
+    this.#mechanism = passwordMechanism
     this.#kafka = kafka
     this.#log = log
     this.#listings = new LruCache({ maxSize: 1, ttl: { ms: RECHECK_INTERVAL_MS, clock: kafka.engine.world.clock } })
@@ -24,15 +34,40 @@ export class QueryAuthorizer {
   async authorize(query: PersistentQuery): Promise<void> {
     const entry = this.#log.queryEntries.get(query.id)
     if (entry === undefined) throw new Error('the query has been terminated')
-    const grants = entry.author === '' ? [] : (entry.grants ?? assumedGrants(query, entry.author))
-    if (grants.length === 0) return
-    const listing = this.#listings.getOrCompute(this.#log.catalog.version, () => listAcls(this.#kafka))
+    if (entry.author === '') return
+    const listing = this.#listings.getOrCompute(this.#log.catalog.version, () =>
+      fetchListing(this.#kafka, this.#mechanism),
+    )
     let problem: string | null = 'the permissions of its author cannot be checked, because no broker responds'
     const checked = listing.then(
-      (acls) => (problem = acls && findRevoked(grants, acls)),
+      (current) => (problem = findProblem(query, entry, current)),
       (error: unknown) => (problem = `the permissions of its author cannot be checked: ${(error as Error).message}`),
     )
     await settledWithin(this.#kafka.engine.world.clock, TIMEOUT_MS, checked)
     if (problem !== null) throw new Error(problem)
   }
+}
+
+async function fetchListing(kafka: Kafka, mechanism: string | null): Promise<Listing> {
+  const [acls, context] = await Promise.all([listAcls(kafka), fetchSecurityContext(kafka.engine)])
+  const { superUsers = null, plainUsers = null } = context?.staticUsers ?? {}
+  // Apache Kafka lists only the users of SCRAM.
+  if (mechanism === null || (plainUsers === null && !mechanism.startsWith('scram')))
+    return { acls, superUsers, passwordUsers: null }
+  const scramUsers = (await kafka.admin().users.list()).map(({ name }) => `User:${name}`)
+  return { acls, superUsers, passwordUsers: new Set([...scramUsers, ...(plainUsers ?? [])]) }
+}
+
+function findProblem(
+  query: PersistentQuery,
+  entry: Entry,
+  { acls, superUsers, passwordUsers }: Listing,
+): string | null {
+  const author = entry.author.replace(/^user /, 'User:')
+  if (author.startsWith('User:') && passwordUsers?.has(author) === false)
+    return 'the credentials of its author have been deleted. Create the query again as another user'
+  const grants = (entry.grants ?? assumedGrants(query, author)).filter(
+    ({ principal, wasSuperUser }) => (superUsers?.includes(principal) ?? wasSuperUser) !== true,
+  )
+  return acls && findRevoked(grants, acls)
 }

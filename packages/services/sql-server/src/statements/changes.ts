@@ -12,7 +12,7 @@ import {
 import type { EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
-import { grantsFor, listAcls } from '../queries/grants.ts'
+import { grantsFor } from '../queries/grants.ts'
 import { type Entry, statusOf } from './command-log.ts'
 import { catalogFor, namesIn, refuseCaseVariant, shadowedTopics } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
@@ -82,21 +82,7 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   if (started.some(({ applicationId }) => log.leftovers.has(applicationId)))
     throw new ServerError(50_300, 'the state of a previous run of this query is still being deleted. Try again soon')
   const [query] = started
-  return { shadows, grants: query && (await checkNewQuery(query, catalog, call)) }
-}
-
-async function checkNewQuery(
-  query: PersistentQuery,
-  catalog: Catalog,
-  { caller, server }: Call,
-): Promise<Entry['grants']> {
-  // The server deletes the internal topics of a query by their prefix, with its own permissions.
-  const overlaps = (id: string): boolean =>
-    id.startsWith(`${query.applicationId}-`) || query.applicationId.startsWith(`${id}-`)
-  if ([...catalog.queries.values()].some(({ applicationId }) => overlaps(applicationId)))
-    throw new SqlError('the internal topics of this query would overlap with those of another. Choose another topic')
-  const acls = caller.id === '' ? null : await listAcls(server.options.kafka)
-  return acls === null ? undefined : await grantsFor(query, caller, acls)
+  return { shadows, grants: query && (await grantsFor(query, caller, server.options.kafka)) }
 }
 
 function authorizeTermination(query: PersistentQuery, rights: Rights, { caller, server }: Call): void {
