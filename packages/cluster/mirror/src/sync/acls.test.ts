@@ -18,23 +18,29 @@ const PREFIXED = { pattern: 'prefixed' } as const
 const DENY = { permission: 'deny' } as const
 const GROUP = { resource: 'group' } as const
 
-function target(topics: string[], stored: Acl[] = []) {
+function target(topics: string[], stored: Acl[] = [], localGroups: Record<string, [string, string?]> = {}) {
   const acls = {
     list: async () => [...stored],
     create: vi.fn(async (created: Acl[]) => void stored.push(...created)),
     delete: async (deleted: Acl) => void (stored = stored.filter((other) => !isDeepStrictEqual(other, deleted))),
   }
   const world = { controlResources: { topics: new Set(['team-configs']), groups: new Set(['workers']) } }
+  const groups = {
+    list: async () => Object.entries(localGroups).map(([groupId, [state]]) => ({ groupId, state })),
+    committed: async (groupId: string) => localGroups[groupId]!.slice(1).map((topic) => ({ topic })),
+  }
   const pass = {
     world,
-    local: { acls },
+    warnings: [],
+    local: { acls, groups },
+    isFromSource: (topic: string) => topics.includes(topic),
     topics: () => topics.map((name) => ({ topic: { name } })),
   } as unknown as SyncPass
   const run = async (sync: AclSync, source: Acl[], groups: string[] = []): Promise<Acl[]> => {
     await sync.run(pass, { acls: { list: async () => source } } as unknown as Admin, groups)
     return stored
   }
-  return { acls, run }
+  return { acls, run, pass }
 }
 
 it.each<[Acl, Acl[]]>([
@@ -97,4 +103,36 @@ it('still revokes and denies after a user has flooded the source with groups', a
   const groups = Array.from({ length: 50_001 }, (_, n) => `${n}`)
   await expect(run(sync, [acl('b'), acl('b', DENY), acl('*', GROUP)], groups)).rejects.toThrow('too many literal ACLs')
   expect(await acls.list()).toEqual([acl('b'), acl('b', DENY)])
+})
+
+it('keeps topics and known groups up to date during a flood of groups', async () => {
+  const { run, acls } = target(['a', 'b'])
+  const sync = new AclSync([])
+  await run(sync, [acl('*', GROUP)], ['0'])
+  const groups = Array.from({ length: 50_001 }, (_, n) => `${n}`)
+  const source = [acl('a'), acl('b', DENY), acl('*', GROUP), acl('*', { ...GROUP, ...DENY })]
+  await expect(run(sync, source, groups)).rejects.toThrow('too many literal ACLs')
+  expect(await acls.list()).toEqual([acl('0', GROUP), acl('b', DENY), acl('0', { ...GROUP, ...DENY }), acl('a')])
+})
+
+it("does not give a source user the target's own group of the same name", async () => {
+  const { run, pass } = target(['orders'], [], {
+    payroll: ['Empty', 'salaries'],
+    reports: ['Stable', 'orders'],
+    billing: ['Empty', 'orders'],
+  })
+  const sync = new AclSync([])
+  const source = [acl('*', GROUP), acl('payroll', { ...GROUP, ...DENY, principal: 'User:bob' })]
+  for (const _pass of [1, 2])
+    expect(await run(sync, source, ['payroll', 'reports', 'billing'])).toEqual([acl('billing', GROUP)])
+  expect(pass.warnings[0]).toContain('group payroll')
+})
+
+it('keeps the ACLs of a group that has moved to the target', async () => {
+  const localGroups = {}
+  const { run } = target(['orders'], [], localGroups)
+  const sync = new AclSync([])
+  await run(sync, [acl('*', GROUP)], ['billing'])
+  Object.assign(localGroups, { billing: ['Stable', 'invoices'] })
+  expect(await run(sync, [acl('*', GROUP)], ['billing'])).toEqual([acl('billing', GROUP)])
 })

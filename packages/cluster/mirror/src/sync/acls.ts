@@ -38,29 +38,38 @@ export class AclSync {
 
   /**
    * The order of the steps ensures that no intermediate state allows more than the old or the new ACLs. Any consumer of
-   * the source can add groups until a limit is exceeded, so new grants are expanded only after the revocations.
+   * the source can add groups until a limit is exceeded, so new groups come last, and cannot fill the whole report.
    */
   async run(pass: SyncPass, source: Admin, groups: readonly string[]): Promise<void> {
     const { controlResources } = pass.world
     const topics = pass.topics().map(({ topic }) => topic.name)
     const sourceAcls = await source.acls.list({}, pass.call)
     const existing = byKey(await pass.local.acls.list({}, pass.call))
-    const missing = (acls: readonly Acl[]): Acl[] =>
-      [...narrow(acls, topics, groups, controlResources)].flatMap(([key, acl]) => (existing.has(key) ? [] : acl))
-    const copiedNames = new Set(Array.from(this.#copied.values(), ({ name }) => name))
-    const copiedGroups = groups.filter((name) => copiedNames.has(name))
-    const retained = narrow(sourceAcls, topics, copiedGroups, controlResources)
+    const createMissing = async (wanted: Map<string, Acl>, maxReportBytes: number): Promise<void> => {
+      const missing = [...wanted].flatMap(([key, acl]) => (existing.has(key) ? [] : acl))
+      await this.#create(pass, missing.filter(isDenial), maxReportBytes)
+      await this.#create(pass, missing.filter(isGrant), maxReportBytes)
+    }
+    const copiedNames = new Set([...this.#copied.values()].flatMap((acl) => (acl.resource === 'group' ? acl.name : [])))
+    const knownGroups = groups.filter((name) => copiedNames.has(name))
+    const retained = narrow(sourceAcls, topics, knownGroups, controlResources)
     const obsolete = [...this.#copied].flatMap(([key, acl]) => (retained.has(key) ? [] : acl))
     await this.#delete(pass, obsolete.filter(isGrant))
-    await this.#create(pass, missing(sourceAcls.filter(isDenial)))
-    await this.#create(pass, missing(sourceAcls.filter(isGrant)))
+    await createMissing(retained, MAX_REPORT_BYTES)
     await this.#delete(pass, obsolete.filter(isDenial))
+
+    const newGroups = groups.filter((name) => !copiedNames.has(name))
+    const candidates = [...narrow(sourceAcls, [], newGroups, controlResources)].filter(([key]) => !existing.has(key))
+    const local = await findLocalGroups(pass, new Set(candidates.map(([, { name }]) => name)))
+    for (const name of local)
+      pass.warnings.push(`group ${name} is already in use in this cluster, so its ACLs are not copied`)
+    await createMissing(new Map(candidates.filter(([, { name }]) => !local.has(name))), MAX_REPORT_BYTES / 2)
   }
 
-  async #create(pass: SyncPass, acls: readonly Acl[]): Promise<void> {
+  async #create(pass: SyncPass, acls: readonly Acl[], maxReportBytes: number): Promise<void> {
     if (acls.length === 0) return
     const report = toReport([...byKey([...this.#copied.values(), ...acls]).values()])
-    if (Buffer.byteLength(JSON.stringify(report)) > MAX_REPORT_BYTES) throw new Error(TOO_MANY_ACLS)
+    if (Buffer.byteLength(JSON.stringify(report)) > maxReportBytes) throw new Error(TOO_MANY_ACLS)
     for (const batch of chunksOf(acls, CREATE_BATCH_SIZE)) {
       // A request that fails may still have created some of them.
       for (const acl of batch) this.#copied.set(keyOf(acl), acl)
@@ -74,6 +83,23 @@ export class AclSync {
       this.#copied.delete(keyOf(acl))
     }
   }
+}
+
+/**
+ * Returns the groups that this cluster's own applications use. Consumers choose their group ids, so a user with a
+ * wildcard ACL in the source could otherwise gain any of these groups by committing an offset under its name.
+ */
+async function findLocalGroups(pass: SyncPass, names: ReadonlySet<string>): Promise<Set<string>> {
+  const local = new Set<string>()
+  if (names.size === 0) return local
+  for (const { groupId, state } of await pass.local.groups.list(pass.call)) {
+    if (!names.has(groupId)) continue
+    const isInUse =
+      state !== 'Empty' ||
+      (await pass.local.groups.committed(groupId, pass.call)).some(({ topic }) => !pass.isFromSource(topic))
+    if (isInUse) local.add(groupId)
+  }
+  return local
 }
 
 const isGrant = ({ permission }: Acl): boolean => permission === 'allow'

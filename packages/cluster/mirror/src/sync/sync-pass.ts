@@ -54,6 +54,16 @@ export class SyncPass {
     )
   }
 
+  /** True if any mirror has copied the topic from this mirror's source cluster. */
+  isFromSource(topic: string): boolean {
+    const topicState = configsOf(this.world).topicStates.get(topic)
+    if (topicState === undefined) return false
+    return (
+      topicState.linkId === this.link.id ||
+      this.ownTopicStates().some(([, own]) => own.sourceClusterId === topicState.sourceClusterId)
+    )
+  }
+
   /** Stores mirror topic states by topic name. null deletes one. Resolves when this broker has applied the change. */
   async writeTopicStates(
     changes: readonly (readonly [topic: string, topicState: MirrorTopicState | null])[],
