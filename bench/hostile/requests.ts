@@ -67,19 +67,39 @@ export function* widestRequests(
 ): Generator<{ description: string; frame: Buffer }> {
   const type: AnyMessageType = messageTypeByName(name)!
   const vectors = VECTORS.filter((vector) => vector.type === name && vector.version <= apiInfo(type.key)!.broker!.max)
-  const { version, bytes } = vectors.sort(
-    (a, b) => (isOldestVersion ? a.version - b.version : b.version - a.version) || b.bytes.length - a.bytes.length,
-  )[0]!
-  const arraysIn = (request: Struct) =>
-    growableFields(request).filter(([struct, field]) => Array.isArray(struct[field]))
+  const version = (isOldestVersion ? Math.min : Math.max)(...vectors.map((vector) => vector.version))
+  // No single sample has an element in every array, and some arrays are filled only in other versions.
+  vectors.sort(
+    (a, b) => Math.abs(a.version - version) - Math.abs(b.version - version) || b.bytes.length - a.bytes.length,
+  )
+  const covered = new Set<string>()
+  for (const vector of vectors) yield* extremesOf(type, vector, covered)
+}
+
+function arraysIn(request: Struct): [Struct, string][] {
+  return growableFields(request).filter(([struct, field]) => Array.isArray(struct[field]))
+}
+
+/** Skips the arrays in `covered`, and adds the others to it. */
+function* extremesOf(
+  type: AnyMessageType,
+  { type: name, version, bytes }: (typeof VECTORS)[number],
+  covered: Set<string>,
+): Generator<{ description: string; frame: Buffer }> {
   const smallest = (): Struct => {
     const request = decodeMessage(type, bytes, version) as Struct
-    for (const [struct, field] of arraysIn(request)) struct[field] = (struct[field] as unknown[]).slice(0, 1)
+    for (const [struct, field] of arraysIn(request))
+      struct[field] = (struct[field] as unknown[])
+        .toSorted((a, b) => structsIn(b).length - structsIn(a).length)
+        .slice(0, 1)
     for (const struct of structsIn(request)) shorten(struct)
     nameRealTopics(request, 'plain')
     return request
   }
-  for (const index of arraysIn(smallest()).keys()) {
+  for (const [index, [parent, array]] of arraysIn(smallest()).entries()) {
+    const key = `${Object.keys(parent).join()}:${array}`
+    if (covered.has(key)) continue
+    covered.add(key)
     for (const { count: elements, isDistinct, nameLength } of EXTREMES) {
       const request = smallest()
       const [struct, field] = arraysIn(request)[index]!
@@ -164,6 +184,8 @@ function variantOf(element: unknown, at: number): unknown {
   if (typeof element === 'number') return at % 128
   if (typeof element === 'string') return element.length === 22 ? element : `v${at}`
   if (!isStruct(element)) return element
+  // The topics of Metadata begin with an id, but clients request them by name.
+  if (element['name']) return { ...element, name: variantOf(element['name'], at) }
   const [field, value] = Object.entries(element)[0]!
   if (!value) return element
   return {
