@@ -10,7 +10,7 @@
  * - v2: the member can limit the number of records exactly (KIP-1206), and can renew locks (KIP-1222). A request that
  *   renews locks gets no records, because waiting for them could take longer than the locks.
  * - If there are too many sessions, the error comes after `maxWaitMs`, so that the client does not repeat the request
- *   without a pause.
+ *   without a pause. Unlike Kafka, a full cache first evicts sessions of a user who holds more than the newcomer.
  */
 import { sleep } from '@ottla/base'
 import { whileConnected } from '@ottla/dispatch'
@@ -35,7 +35,7 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { type AcknowledgeResult, acknowledgeAll } from '../share/acknowledging.ts'
 import { CurrentLeaders, checkMember, type FindPartition, findPartitionFor } from '../share/member-request.ts'
 import { MAX_WAIT_MS, ShareFetchOperation, type ShareFetchResult } from '../share/share-fetch-operation.ts'
-import { changePartitions, FINAL_EPOCH, INITIAL_EPOCH, type ShareSession } from '../share/share-sessions.ts'
+import { FINAL_EPOCH, INITIAL_EPOCH, type ShareSession } from '../share/share-sessions.ts'
 
 export const shareFetchHandler: AnyHandler = handler<ShareFetchRequest, ShareFetchResponse>({
   request: ShareFetchRequestType,
@@ -89,7 +89,8 @@ function sessionFor(request: ShareFetchRequest, call: Call): ShareSession | numb
   const removed = request.forgottenTopicsData.flatMap(({ topicId, partitions }) =>
     partitions.map((partition) => ({ topicId, partition })),
   )
-  changePartitions(session, added, removed)
+  const limitError = shares.update(session, added, removed)
+  if (limitError !== ErrorCode.NONE) return limitError
   session.watchlist.assume([call.broker.metadata.generation, call.principal, call.clientHost])
   return session
 }

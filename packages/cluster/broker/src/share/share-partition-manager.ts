@@ -1,16 +1,20 @@
 /** The partition leader's side of share groups (KIP-932). */
 
 import type { Metrics } from '@ottla/base'
-import type { ConnectionContext } from '@ottla/dispatch'
+import { type ConnectionContext, senderOf } from '@ottla/dispatch'
 import type { BrokerConfig } from '@ottla/metadata'
+import { ErrorCode } from '@ottla/protocol'
 import { Purgatory } from '../fetch/purgatory.ts'
 import type { Partition } from '../replication/partition.ts'
 import { DeadLetterQueue, type DeadLetterQueueOptions } from './dead-letter-queue.ts'
 import { ShareMetrics } from './share-metrics.ts'
 import type { SharePartition } from './share-partition.ts'
 import { SharePartitions } from './share-partitions.ts'
-import { type ShareSession, ShareSessions } from './share-sessions.ts'
+import { type SessionPartition, type ShareSession, ShareSessions } from './share-sessions.ts'
 import { ShareStateSender, type ShareStateSenderOptions } from './share-state-sender.ts'
+
+/** Every ShareFetch may visit all partitions of its session. */
+const MAX_SESSION_PARTITIONS = 50_000
 
 export interface SharePartitionManagerOptions extends ShareStateSenderOptions, DeadLetterQueueOptions {
   readonly config: BrokerConfig
@@ -48,10 +52,10 @@ export class SharePartitionManager {
     for (const sharePartition of this.partitions.groupsOf(partition)) this.purgatory.wake(sharePartition)
   }
 
-  /** Begins a session, which ends with the connection. Returns an error code if there are too many sessions. */
-  begin(groupId: string, memberId: string, connection: ConnectionContext): ShareSession | number {
-    const session = this.sessions.begin(groupId, memberId)
-    if (typeof session === 'number') return session
+  /** Begins a session, which ends with the connection. Follow it with {@link update}. */
+  begin(groupId: string, memberId: string, connection: ConnectionContext): ShareSession {
+    const sender = senderOf({ principal: connection.principal, host: connection.clientHost })
+    const session = this.sessions.begin(groupId, memberId, sender)
     const existing = this.#byConnection.get(connection)
     if (existing !== undefined) {
       for (const old of existing) if (!this.sessions.has(old)) existing.delete(old)
@@ -68,17 +72,31 @@ export class SharePartitionManager {
     return session
   }
 
+  /** Changes a session's partitions and enforces the cache limits. Any result but NONE means the session has ended. */
+  update(session: ShareSession, added: readonly SessionPartition[], removed: readonly SessionPartition[]): number {
+    this.sessions.changePartitions(session, added, removed)
+    if (session.partitions.size > MAX_SESSION_PARTITIONS) {
+      void this.end(session)
+      return ErrorCode.INVALID_REQUEST
+    }
+    for (;;) {
+      const victim = this.sessions.evictionCandidate(session)
+      if (victim === null) return ErrorCode.NONE
+      void this.end(victim)
+      if (victim === session) return ErrorCode.SHARE_SESSION_LIMIT_REACHED
+    }
+  }
+
   /** Releases the records of a member that has left or disconnected. */
   async end(session: ShareSession): Promise<void> {
     if (!this.sessions.end(session)) return
     const { groupId, memberId } = session
     const { replicas } = this.#options
-    await Promise.all(
-      Array.from(session.partitions.values(), async ({ value: { topicId, partition } }) => {
-        const found = replicas.find(topicId, partition)
-        if (typeof found !== 'number') await this.partitions.find(groupId, found)?.release(memberId)
-      }),
-    )
+    const open = [...session.partitions.values()].flatMap(({ value: { topicId, partition } }) => {
+      const found = replicas.find(topicId, partition)
+      return typeof found === 'number' ? [] : (this.partitions.find(groupId, found) ?? [])
+    })
+    await Promise.all(open.map((sharePartition) => sharePartition.release(memberId)))
     if (!this.sessions.hasMembers(groupId)) this.partitions.evictGroup(groupId)
   }
 }

@@ -2,9 +2,11 @@
  * Share sessions (KIP-932). A member lists its partitions once, and later requests contain only changes. When the
  * session's connection closes, the member's records are released.
  */
+
 import type { Metrics, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Purgatory } from '../fetch/purgatory.ts'
+import { MAX_CACHED_PARTITIONS } from '../fetch/session.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 import { Watchlist, type WatchlistEntry } from '../fetch/watchlist.ts'
 import type { SharePartition } from './share-partition.ts'
@@ -23,6 +25,8 @@ export type ShareSessionEntry = WatchlistEntry<SharePartition, SessionPartition>
 export interface ShareSession {
   readonly groupId: string
   readonly memberId: string
+  /** The principal, or the address of an anonymous client, that the session is charged to. */
+  readonly sender: string
   /** The epoch of the next request. */
   epoch: number
   readonly partitions: TopicPartitionMap<ShareSessionEntry>
@@ -34,23 +38,24 @@ export class ShareSessions {
   readonly #maxSessions: number
   readonly #purgatory: Purgatory<SharePartition>
   #size = 0
+  #partitionCount = 0
 
   constructor(maxSessions: number, purgatory: Purgatory<SharePartition>, metrics: Metrics) {
     this.#purgatory = purgatory
     this.#maxSessions = maxSessions
     const id = { group: 'kafka.server', type: 'ShareSessionCache' }
     metrics.gauge({ ...id, name: 'ShareSessionsCount' }, () => this.#size)
-    metrics.gauge({ ...id, name: 'SharePartitionsCount' }, () => this.#countPartitions())
+    metrics.gauge({ ...id, name: 'SharePartitionsCount' }, () => this.#partitionCount)
   }
 
-  /** Replaces the member's old session. Returns an error code if there are too many sessions. */
-  begin(groupId: string, memberId: string): ShareSession | number {
+  /** Replaces the member's old session. See {@link evictionCandidate} for the limits. */
+  begin(groupId: string, memberId: string, sender: string): ShareSession {
     const old = this.#byGroup.get(groupId)?.get(memberId)
     if (old !== undefined) this.end(old)
-    if (this.#size >= this.#maxSessions) return ErrorCode.SHARE_SESSION_LIMIT_REACHED
     const session: ShareSession = {
       groupId,
       memberId,
+      sender,
       epoch: INITIAL_EPOCH + 1,
       partitions: new TopicPartitionMap(),
       watchlist: new Watchlist(this.#purgatory),
@@ -84,6 +89,7 @@ export class ShareSessions {
     members.delete(session.memberId)
     if (members.size === 0) this.#byGroup.delete(session.groupId)
     this.#size--
+    this.#partitionCount -= session.partitions.size
     session.watchlist.clear()
     return true
   }
@@ -92,25 +98,37 @@ export class ShareSessions {
     return this.#byGroup.has(groupId)
   }
 
-  #countPartitions(): number {
-    let count = 0
-    for (const members of this.#byGroup.values())
-      for (const { partitions } of members.values()) count += partitions.size
-    return count
+  changePartitions(
+    { partitions, watchlist }: ShareSession,
+    added: readonly SessionPartition[],
+    removed: readonly SessionPartition[],
+  ): void {
+    const before = partitions.size
+    for (const { topicId, partition } of added) {
+      if (partitions.get(topicId, partition) !== undefined) continue
+      partitions.set(topicId, partition, watchlist.add({ topicId, partition }))
+    }
+    for (const { topicId, partition } of removed) {
+      const entry = partitions.delete(topicId, partition)
+      if (entry !== undefined) watchlist.delete(entry)
+    }
+    this.#partitionCount += partitions.size - before
   }
-}
 
-export function changePartitions(
-  { partitions, watchlist }: ShareSession,
-  added: readonly SessionPartition[],
-  removed: readonly SessionPartition[],
-): void {
-  for (const { topicId, partition } of added) {
-    if (partitions.get(topicId, partition) !== undefined) continue
-    partitions.set(topicId, partition, watchlist.add({ topicId, partition }))
-  }
-  for (const { topicId, partition } of removed) {
-    const entry = partitions.delete(topicId, partition)
-    if (entry !== undefined) watchlist.delete(entry)
+  /**
+   * The session to end if `changed` has taken the cache over a limit. Share consumers cannot fetch without a session,
+   * so the victim belongs to the sender that holds the most. Ties go against `changed`, which prevents thrashing.
+   */
+  evictionCandidate(changed: ShareSession): ShareSession | null {
+    const hasTooManySessions = this.#size > this.#maxSessions
+    if (!hasTooManySessions && this.#partitionCount <= MAX_CACHED_PARTITIONS) return null
+    const sessions = [...this.#byGroup.values()].flatMap((members) => [...members.values()])
+    const usage = new Map<string, number>()
+    for (const { sender, partitions } of sessions)
+      usage.set(sender, (usage.get(sender) ?? 0) + (hasTooManySessions ? 1 : partitions.size))
+    return sessions.reduceRight(
+      (victim, session) => (usage.get(session.sender)! > usage.get(victim.sender)! ? session : victim),
+      changed,
+    )
   }
 }
