@@ -108,7 +108,7 @@ function* extremesOf(
       if (nameLength > 0 && !lengthenNames(request, nameLength)) continue
       const count = Math.floor(elements / (1 + (isStruct(element) ? arraysIn(element).length : 0)))
       const variant = (at: number): unknown =>
-        typeof element === 'number' && /partition|replica|broker|id/i.test(field) ? at : variantOf(element, at)
+        typeof element === 'number' && /(?<!re)partition|replica|broker|id/i.test(field) ? at : variantOf(element, at)
       struct[field] = Array.from({ length: count }, (_, at) => (isDistinct ? variant(at) : element))
       const shape = `${count} ${isDistinct ? 'different' : 'equal'} ${field}${nameLength > 0 ? ' and long names' : ''}`
       yield { description: `${name} v${version} with ${shape}`, frame: frameOf(type, request, version) }
