@@ -197,9 +197,9 @@ export class OffsetsClient {
       const { response, version } = await this.#client.call(
         types,
         1,
-        (offsetSpec) => {
-          op.byName = offsetSpec < FIRST_VERSION_WITH_IDS
-          if (offsetSpec < FIRST_FETCH_WITH_GROUPS) {
+        (apiVersion) => {
+          op.byName = apiVersion < FIRST_VERSION_WITH_IDS
+          if (apiVersion < FIRST_FETCH_WITH_GROUPS) {
             const topics = [createOffsetFetchRequestTopic({ name, partitionIndexes: [partition] })]
             return createOffsetFetchRequest({ groupId: group, topics })
           }

@@ -35,11 +35,8 @@ export class DamagedReplicas {
 
   /** The reason why this replica may lack committed records now, or null. */
   excuseOf(node: NodeProcess, partition: string): Excuse | null {
-    const damagedReplicas = this.#all.find((one) => one.node === node && (one.partition ?? partition) === partition)
-    return damagedReplicas !== undefined &&
-      (damagedReplicas.epoch === this.#epochOf(node) || damagedReplicas.isHidden())
-      ? damagedReplicas.excuse
-      : null
+    const damage = this.#all.find((one) => one.node === node && (one.partition ?? partition) === partition)
+    return damage !== undefined && (damage.epoch === this.#epochOf(node) || damage.isHidden()) ? damage.excuse : null
   }
 
   #epochOf({ id }: NodeProcess): number | undefined {
