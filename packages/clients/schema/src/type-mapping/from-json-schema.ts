@@ -159,8 +159,10 @@ class Mapper {
   #widen(type: DataType, exceptions: readonly unknown[]): DataType {
     if (type === ANY || exceptions.length === 0 || this.#inference === 'inline') return type
     const others = exceptions.filter((schema) => schema !== false).map((schema) => this.typeOf([schema]))
-    const structures = new Set([type, ...others].map((each) => sortedJson({ ...each, annotations: {} })))
-    if (structures.size > 1) return ANY
+    const signature = signatureOf(type)
+    const fits = (other: DataType): boolean =>
+      signatureOf(other) === signature || (type.kind === 'double' && other.kind === 'int64')
+    if (!others.every(fits)) return ANY
     return annotate(type, { optional: others.some((other) => other.annotations?.optional === true) || null })
   }
 
@@ -190,6 +192,15 @@ class Mapper {
       .map((schema): DataType => ({ ...this.typeOf([schema]), annotations: {} }))
     return annotate(others.every((other) => sortedJson(other) === sortedJson(first)) ? first : ANY, { optional: true })
   }
+}
+
+/** Ignores the type's own annotations, and the descriptions of nested types. */
+function signatureOf(type: DataType): string {
+  return JSON.stringify({ ...type, annotations: undefined }, (key, value: unknown) => {
+    if (key === 'doc') return undefined
+    spend(STEP + key.length + (typeof value === 'string' ? value.length : 0))
+    return value
+  })
 }
 
 function conditionalSchemas(schema: JsonObject): readonly unknown[] {

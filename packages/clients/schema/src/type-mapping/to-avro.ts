@@ -50,8 +50,7 @@ export function toAvroSchema(schema: Schema, options: AvroOptions): string {
 }
 
 class Writer {
-  readonly #layouts = new Layouts()
-  readonly #recordNames = new TypeNames()
+  readonly #recordNames = new TypeNames(new Layouts())
   readonly #enumAndFixedNames = new Set<string>()
   readonly #options: AvroOptions
   #unnamedCount = 0
@@ -114,7 +113,7 @@ class Writer {
 
   #record(schema: Schema): unknown {
     const preferred = validName(schema.name ?? this.#newName(DEFAULT_RECORD_NAME))
-    const { name, isNew } = this.#recordNames.assign(preferred, this.#layouts.idOf(schema.fields!))
+    const { name, isNew } = this.#recordNames.assign(preferred, schema.fields!)
     // A second definition of the same name is not allowed.
     if (!isNew) return name
     const fields = schema.fields!.map((field) => this.#field(field.name, field.schema))

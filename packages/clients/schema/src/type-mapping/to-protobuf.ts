@@ -60,7 +60,7 @@ export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { te
       : { type: 'struct', name: wrapper, fields: [{ name: 'value', schema: { ...schema, optional: false } }] }
   const file = new ProtoFile(options)
   const lines: string[] = []
-  const name = file.type(root, { names: new TypeNames(), lines })
+  const name = file.type(root, { names: new TypeNames(file.layouts), lines })
   const packageName = namespaceOf(validName(root.name ?? ''))
   const imports = [...file.imports].sort().map((path) => `import "${path}";`)
   return {
@@ -74,11 +74,12 @@ export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { te
 class ProtoFile {
   readonly imports = new Set<string>()
   readonly #options: ProtobufOptions
-  readonly #layouts = new Layouts()
+  readonly layouts: Layouts
   #unnamedCount = 0
 
   constructor(options: ProtobufOptions) {
     this.#options = options
+    this.layouts = new Layouts(options.nulls === 'lost')
   }
 
   /** Returns the name of the type, and adds the messages that it needs to `scope`. */
@@ -107,13 +108,13 @@ class ProtoFile {
     const invalid = fieldNames.find((fieldName) => !/^[A-Za-z_]\w*$/.test(fieldName))
     if (invalid !== undefined) throw new RangeError(`"${invalid}" is not a valid Protobuf field name. Rename the field`)
     // Fields and nested messages share one namespace.
-    const nested: Scope = { names: new TypeNames([...KEYWORDS, ...fieldNames]), lines: [] }
+    const nested: Scope = { names: new TypeNames(this.layouts, [...KEYWORDS, ...fieldNames]), lines: [] }
     const own = fields.map(
       (field, index) =>
         `${this.#field(field.schema, nested)} ${field.name} = ${index + 1}${this.#fieldMeta(field.schema)};`,
     )
     // Two fields may have the same struct, as `before` and `after` of a change.
-    const { name, isNew } = scope.names.assign(preferredName, this.#layouts.idOf(fields))
+    const { name, isNew } = scope.names.assign(preferredName, fields)
     if (isNew) scope.lines.push(`message ${name} {`, ...[...own, ...nested.lines].map((line) => `  ${line}`), '}')
     return name
   }

@@ -3,7 +3,10 @@ import { parseAvro } from '../avro.ts'
 import { formats } from '../formats.ts'
 import type { JsonSchema } from '../json/json.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
+import type { Schema } from './connect-schema.ts'
 import { type DataType, fromAvro, fromJsonSchema, fromProtobuf } from './index.ts'
+import { toAvroSchema } from './to-avro.ts'
+import { toProtobufSchema } from './to-protobuf.ts'
 
 function summary(type: DataType): string {
   const suffix = type.annotations?.optional === true ? '?' : ''
@@ -49,6 +52,15 @@ it.each<[object, string]>([
   [{ allOf: [BASE, { anyOf: [EXTRA, { required: ['b'] }] }] }, 'any'],
   [{ enum: [null, 'a'] }, 'string?'],
   [{ enum: ['a', 1] }, 'any'],
+  [{ type: 'array', prefixItems: [{ type: 'integer' }], items: { type: 'number' } }, '[double]'],
+  [
+    {
+      type: 'array',
+      prefixItems: [object({ a: { type: 'string', description: 'x' } })],
+      items: object(EXTRA.properties),
+    },
+    '[{a string?}]',
+  ],
   [{ enum: [[1], [2]] }, '[any]'],
   [{ type: 'array', prefixItems: [{ type: 'number' }], items: { type: 'integer' } }, '[any]'],
   [{ type: 'array', prefixItems: [{ type: ['integer', 'null'] }], items: { type: 'integer' } }, '[int64?]'],
@@ -79,4 +91,25 @@ it('cuts off the recursion of Avro and Protobuf, and limits their size', () => {
   const { parsed } = formats['PROTOBUF']!.parse(text, []) as ProtobufSchema
   expect(summary(fromProtobuf(parsed, parsed.message('.A')!, 10))).toBe('{next any?, counts <int64 int32?>?}')
   expect(() => fromProtobuf(parsed, parsed.message('.A')!, 1)).toThrow('more than 1 types')
+})
+
+it.each([
+  { first: true, second: false, isShared: true },
+  { first: false, second: true, isShared: false },
+])('reuses a type name only if its definition fits: optional $first, then $second', ({ first, second, isShared }) => {
+  const row = (optional: boolean): Schema => ({
+    type: 'struct',
+    name: 'Row',
+    fields: [{ name: 'id', schema: { type: 'string', optional } }],
+  })
+  const schema: Schema = {
+    type: 'struct',
+    fields: [
+      { name: 'a', schema: row(first) },
+      { name: 'b', schema: row(second) },
+    ],
+  }
+  expect(toAvroSchema(schema, { hasMetadata: false }).includes('Row_2')).toBe(!isShared)
+  expect(toProtobufSchema(schema, { nulls: 'optional' }).text.includes('Row_2')).toBe(!isShared)
+  expect(toProtobufSchema(schema, { nulls: 'lost' }).text).not.toContain('Row_2')
 })

@@ -1,11 +1,40 @@
-import { type Field, LogicalType, type Schema } from './connect-schema.ts'
+import { type Field, hasTextKeys, LogicalType, type Schema } from './connect-schema.ts'
 
 const LOGICAL_NAMES: ReadonlySet<unknown> = new Set(Object.values(LogicalType))
+
+/** What determines a value's encoding, apart from null and nested types. */
+function baseTypeOf(schema: Schema): string {
+  const { type, name, parameters } = schema
+  if (hasTextKeys(schema)) return 'text map'
+  return LOGICAL_NAMES.has(name) ? `${type} ${name} ${parameters?.['scale']}` : type
+}
 
 /** Numbers the layouts of structs. Structs with the same layout can share one Avro record or Protobuf message. */
 export class Layouts {
   readonly #bySignature = new Map<string, number>()
   readonly #byFields = new Map<readonly Field[], number>()
+  readonly #ignoresOptional: boolean
+
+  /** With `ignoresOptional`, the format declares optional and required fields alike. */
+  constructor(ignoresOptional = false) {
+    this.#ignoresOptional = ignoresOptional
+  }
+
+  /** True if the layouts are equal, except that `defined` may allow null in more places. */
+  covers(defined: readonly Field[], fields: readonly Field[]): boolean {
+    if (this.idOf(defined) === this.idOf(fields)) return true
+    if (defined.length !== fields.length) return false
+    const byName = new Map(defined.map(({ name, schema }) => [name, schema]))
+    return fields.every(({ name, schema }) => this.#coversType(byName.get(name), schema))
+  }
+
+  #coversType(defined: Schema | undefined, schema: Schema | undefined): boolean {
+    if (defined === undefined || schema === undefined) return defined === schema
+    if (baseTypeOf(defined) !== baseTypeOf(schema)) return false
+    if (schema.optional === true && defined.optional !== true && !this.#ignoresOptional) return false
+    if (schema.type === 'struct') return this.covers(defined.fields!, schema.fields!)
+    return (['items', 'keys', 'values'] as const).every((child) => this.#coversType(defined[child], schema[child]))
+  }
 
   idOf(fields: readonly Field[]): number {
     const cached = this.#byFields.get(fields)
@@ -19,10 +48,10 @@ export class Layouts {
     return id
   }
 
-  #signatureOf({ type, optional = false, name, parameters, fields, items, keys, values }: Schema): unknown[] {
-    const logical = LOGICAL_NAMES.has(name) ? [name, parameters?.['scale']] : null
+  #signatureOf(schema: Schema): unknown[] {
+    const { optional = false, fields, items, keys, values } = schema
     const children = [items, keys, values].map((child) => child && this.#signatureOf(child))
-    return [type, optional, logical, fields && this.idOf(fields), children]
+    return [baseTypeOf(schema), optional, fields && this.idOf(fields), children]
   }
 }
 
@@ -31,14 +60,19 @@ export class TypeNames {
   readonly #taken: Set<string>
   readonly #assigned = new Map<string, string>()
   readonly #lastSuffixes = new Map<string, number>()
+  readonly #firstDefinitions = new Map<string, readonly Field[]>()
+  readonly #layouts: Layouts
 
-  constructor(reserved: Iterable<string> = []) {
+  constructor(layouts: Layouts, reserved: Iterable<string> = []) {
+    this.#layouts = layouts
     this.#taken = new Set(reserved)
   }
 
   /** Appends `_2`, `_3` and so on to a name that is reserved or has another layout. A new type must be defined. */
-  assign(preferred: string, layoutId: number): { name: string; isNew: boolean } {
-    const key = `${layoutId} ${preferred}`
+  assign(preferred: string, fields: readonly Field[]): { name: string; isNew: boolean } {
+    const first = this.#firstDefinitions.get(preferred) ?? fields
+    this.#firstDefinitions.set(preferred, first)
+    const key = `${this.#layouts.idOf(this.#layouts.covers(first, fields) ? first : fields)} ${preferred}`
     const assigned = this.#assigned.get(key)
     if (assigned !== undefined) return { name: assigned, isNew: false }
     let name = preferred
