@@ -55,6 +55,7 @@ export {
 } from './json-numbers.ts'
 export { LinkedList, type ListNode } from './linked-list.ts'
 export { LogLevels } from './log-levels.ts'
+export { compareLogs, describeLogMismatch, type LogIdentity, type LogPosition } from './log-position.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'
 export { LoginThrottle, THROTTLED } from './login-throttle.ts'
 export { LoopBudget } from './loop-budget.ts'
