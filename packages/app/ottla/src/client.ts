@@ -50,6 +50,7 @@ export {
   type ListOffsetsOptions,
   type LogDirectory,
   type Logger,
+  type LogIdentity,
   type LogLevel,
   type MemberAssignment,
   type NewAcl,

@@ -3,6 +3,7 @@ export type {
   BearerToken,
   CustomSasl,
   Logger,
+  LogIdentity,
   LogLevel,
   OauthBearerOptions,
   PlainOptions,

@@ -1,3 +1,4 @@
+import type { LogIdentity } from '@ottla/base'
 import type { AssignedPartition } from './assigned-partition.ts'
 import type { ConsumerRecord } from './record.ts'
 
@@ -5,6 +6,11 @@ import type { ConsumerRecord } from './record.ts'
 export interface RecordBatch<R extends ConsumerRecord<unknown, unknown> = ConsumerRecord> {
   readonly topic: string
   readonly partition: number
+  /**
+   * The log that these records were fetched from. Store it with any offset that you keep outside the cluster, because
+   * a recreated topic or a restored cluster reuses offsets.
+   */
+  readonly log: LogIdentity
   readonly records: readonly R[]
   /** The offset after the last record of the partition that consumers can read. */
   readonly highWatermark: number
@@ -25,6 +31,7 @@ export interface RecordBatch<R extends ConsumerRecord<unknown, unknown> = Consum
 /** A delivered batch, with the state needed to requeue its unprocessed records. */
 export class Batch<R extends ConsumerRecord<unknown, unknown>> implements RecordBatch<R> {
   readonly from: AssignedPartition
+  readonly log: LogIdentity
   readonly records: readonly R[]
   /** The same records before deserialization. */
   readonly raw: readonly ConsumerRecord[]
@@ -40,8 +47,9 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   /** True if `isStale` has returned true. The caller may have omitted records then. */
   wasSeenStale = false
 
-  constructor(from: AssignedPartition, raw: readonly ConsumerRecord[], records: readonly R[]) {
+  constructor(from: AssignedPartition, log: LogIdentity, raw: readonly ConsumerRecord[], records: readonly R[]) {
     this.from = from
+    this.log = log
     this.#version = from.version
     this.#nextOffset = from.position
     this.highWatermark = from.highWatermark

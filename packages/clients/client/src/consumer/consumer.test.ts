@@ -30,6 +30,26 @@ describe('a consumer without a group', () => {
   }
   const valuesOf = (records: readonly ConsumerRecord[]): string[] => records.map(({ value }) => String(value))
 
+  it('identifies the log of each batch, even if the topic is recreated during the batch', async () => {
+    const { topics } = kafka.admin()
+    await fill('recreated', 1)
+    const ids = [(await kafka.engine.topics(['recreated']))[0]!.id]
+    const logs: unknown[] = []
+    await using consumer = kafka.consumer({ topics: ['recreated'], autoOffsetReset: 'earliest' })
+    await consumer.run({
+      eachBatch: async (batch) => {
+        if (logs.length === 0) {
+          await topics.delete('recreated')
+          await fill('recreated', 1)
+          ids.push(kafka.engine.metadata.topic('recreated')!.id)
+        } else consumer.stop()
+        logs.push(batch.log)
+      },
+    })
+    expect(ids[1]).not.toBe(ids[0])
+    expect(logs).toEqual(ids.map((topicId) => ({ clusterId: server.clusterId, topicId, partition: 0 })))
+  })
+
   it('reads all partitions of a topic, with keys, headers and types', async () => {
     interface Order {
       readonly total: number

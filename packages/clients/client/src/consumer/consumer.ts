@@ -1,3 +1,4 @@
+import type { LogPosition } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -92,6 +93,18 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   /** @internal Delays the final commit and the handover of a partition until the returned function is called. */
   retain(partition: AssignedPartition): () => void {
     return this.#feed.retain(partition)
+  }
+
+  /** @internal Returns null if the partition is not assigned. The offset is -1 while it is unknown. */
+  logPosition({ topic, partition }: TopicPartition): LogPosition | null {
+    const assigned = this.#fetcher.partitions.get(keyOf(topic, partition))
+    return assigned === undefined ? null : { ...this.#feed.logOf(assigned), offset: assigned.position }
+  }
+
+  /** @internal Like `seek`, but detects whether the log was truncated below this position (KIP-320). */
+  seekToPosition(topic: string, { partition, offset, leaderEpoch }: LogPosition): void {
+    this.#requirePartition({ topic, partition }).seek(offset, leaderEpoch)
+    this.#fetcher.wake()
   }
 
   /** @internal */

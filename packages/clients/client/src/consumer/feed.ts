@@ -1,6 +1,7 @@
 import {
   type Clock,
   type CpuQuota,
+  type LogIdentity,
   type RegistryConnection,
   readFailureCause,
   scheduleAt,
@@ -28,6 +29,7 @@ const YIELD_INTERVAL_MS = 1
  */
 export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   readonly #clock: Clock
+  readonly #metadata: Engine['metadata']
   readonly #cpu: CpuQuota | null
   readonly #registry: RegistryConnection | undefined
   readonly #fetcher: Fetcher
@@ -52,6 +54,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.retry = retry
     this.spans = spans
     this.#clock = engine.world.clock
+    this.#metadata = engine.metadata
     this.#cpu = engine.cpu
     this.#registry = engine.options.registry
     this.#fetcher = fetcher
@@ -60,6 +63,11 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
 
   get stopped(): boolean {
     return this.#stopped
+  }
+
+  /** A partition discards its fetched records when its topic id changes, so the id always describes them. */
+  logOf({ topicId, partition }: AssignedPartition): LogIdentity {
+    return { clusterId: this.#metadata.clusterId, topicId, partition }
   }
 
   /** Call when there are new records, when a partition is free again, or after an error. */
@@ -163,11 +171,12 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.#recordsSinceYield += raw.length
     partition.hasActiveBatch = true
     partition.activity++
+    const log = this.logOf(partition)
     const originals = this.retry === null ? raw : raw.map((record) => this.retry!.original(record))
     const typedTopic = this.#typedTopics.get(originals[0]!.topic)
     const redriveError = this.retry?.validateRedriven(raw[0]!) ?? null
     if (typedTopic === undefined && redriveError === null)
-      return new Batch<R>(partition, raw, originals as readonly unknown[] as R[])
+      return new Batch<R>(partition, log, raw, originals as readonly unknown[] as R[])
     const { version } = partition
     let result =
       redriveError === null
@@ -176,9 +185,9 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }
     if (partition.version === version) {
-      if (error === null) return new Batch<R>(partition, raw, records)
+      if (error === null) return new Batch<R>(partition, log, raw, records)
       partition.requeue(raw.slice(records.length))
-      if (records.length > 0) return new Batch<R>(partition, raw.slice(0, records.length), records)
+      if (records.length > 0) return new Batch<R>(partition, log, raw.slice(0, records.length), records)
     }
     try {
       if (error !== null && partition.version === version) await this.#handleUnreadable(partition, error)
