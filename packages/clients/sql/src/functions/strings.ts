@@ -8,6 +8,7 @@ import { spend, spendSearch } from './work.ts'
 
 /** The maximum length of any function's result. */
 const MAX_STRING_LENGTH = 16 * 1024 * 1024
+const STEPS_PER_OCCURRENCE = 3
 
 export const stringFunctions: Functions = {
   ucase: define(['text'], STRING, (text) => text.toUpperCase()),
@@ -20,7 +21,7 @@ export const stringFunctions: Functions = {
     Array.isArray(value) || Buffer.isBuffer(value) ? value.length : Array.from(asText(value)).length,
   ),
   replace: define(['text', 'text', 'text'], STRING, (text, old, by) => {
-    checkLength(text.length + (split(text, old).length + 1) * by.length)
+    checkLength(text.length + (countSeparators(text, old) + 1) * by.length)
     return text.replaceAll(old, () => by)
   }),
   /** Positions start at 1. Negative positions count from the end. */
@@ -82,8 +83,19 @@ export function joinStrings(parts: readonly Value[], by = ''): string {
   return texts.join(by)
 }
 
+/** Charges for each occurrence before anything is allocated for it. */
+function countSeparators(text: string, separator: string): number {
+  spendSearch(text, separator)
+  let count = 0
+  for (let at = text.indexOf(separator); at >= 0 && at < text.length; count++) {
+    spend(STEPS_PER_OCCURRENCE)
+    at = text.indexOf(separator, at + Math.max(1, separator.length))
+  }
+  return count
+}
+
 function split(text: string, by: string): string[] {
-  spendSearch(text, by)
+  countSeparators(text, by)
   return by === '' ? Array.from(text) : text.split(by)
 }
 

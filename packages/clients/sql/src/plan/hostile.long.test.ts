@@ -24,6 +24,8 @@ it.each([
   ['LIKE', "s like '%' || lpad('b', 100000, 'a_') || '%'"],
   ['a search for a long part', "instr(lpad('', 4000000, 'a'), lpad('b', 2000000, 'a'), -1)"],
   ['many searches', "instr(s, lpad('', 200, 'a'), 1, 1000000) + instr(s, lpad('', 100000, 'a'), 1, 1000000)"],
+  ['many replacements', "replace(lpad('', 6000000, 'a'), 'a', '')"],
+  ['many parts', "split_part(lpad('', 6000000, 'a'), 'a', 1)"],
   ['a large pattern', "regexp_extract('(?:a?){1000}(?:a?){1000}[bc]', s)"],
   ['a pattern that looks far for each match', "regexp_extract_all('a*b|a', s)"],
   ['a huge host name', "url_extract_host('http://' || s)"],
