@@ -1,4 +1,5 @@
 /** Finds schemas and settings. */
+import type { Schema } from '@ottla/schema'
 import type { Content, Level, Metadata, Mode, Settings, Version } from './entities.ts'
 import { noSchema, noSubject, noVersion, RegistryError } from './errors.ts'
 import type { Schemas } from './schemas.ts'
@@ -78,8 +79,8 @@ export class Catalog {
     subject: string,
     content: Content,
     options: DeletedFilter & { readonly normalize: boolean },
+    parsed: Schema = this.schemas.parse(content, subject),
   ): Version | null {
-    const parsed = this.schemas.parse(content, subject)
     const text = options.normalize ? parsed.normalized : parsed.identity
     const versions = this.versions(subject, options).toReversed()
     const found = versions.find((one) => {

@@ -2,7 +2,7 @@
 
 import { type CpuQuota, Mutex } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import { isJson } from '@ottla/schema'
+import { isJson, type Schema } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { describeIncompatibility, type Incompatibility, incompatibilities } from './compatibility.ts'
 import { hasWriteRules } from './contract-checks/subject.ts'
@@ -83,24 +83,24 @@ export class Registry {
     permission: EnforcementPermission,
   ): Promise<Version> {
     const mode = this.#checkWritable(subject)
-    const content = this.#contentOf(subject, request, normalize)
+    const { content, parsed } = this.#contentOf(subject, request, normalize)
     const options = { normalize: normalize || this.catalog.settings(subject).normalize === true }
     const isImport = mode === 'IMPORT'
     if (!isImport && request.id !== null) throw notPermitted(`Subject ${subject} is not in import mode`)
     this.#checkEnforceable(request)
-    const existing = request.version === null ? this.catalog.findByContent(subject, content, options) : null
+    const existing = request.version === null ? this.catalog.findByContent(subject, content, options, parsed) : null
     if (existing !== null && (request.id === null || request.id === existing.id)) return existing
     // Inherited metadata is checked only for a new version, so that producers can still re-register an existing one.
     this.#checkEnforceable(content)
     const reserved = permission === 'any' ? null : this.#reservedChange(subject, request, content, permission)
     if (reserved !== null) {
       // Tags alone do not affect writers, so a producer can keep a version from before they were added.
-      const older = this.catalog.findByContent(subject, { ...content, metadata: request.metadata }, options)
+      const older = this.catalog.findByContent(subject, { ...content, metadata: request.metadata }, options, parsed)
       if (older !== null && content.ruleSet === null && request.version === null && !isImport) return older
       requireOwner(permission, subject, reserved)
     }
     this.#authorizeEnforcement(subject, content, permission)
-    if (!isImport) this.#checkCompatible(subject, content)
+    if (!isImport) this.#checkCompatible(subject, content, parsed)
     const version = this.#nextVersion(subject, request, isImport)
     const { context } = parseSubject(subject)
     const id = this.#idFor(context, content, request)
@@ -127,9 +127,13 @@ export class Registry {
 
   /** Returns the incompatibilities. With a null `version`, applies the same check as registration. */
   check(subject: string, request: SchemaRequest, version: string | null): Incompatibility[] {
-    const { compatibilityLevel, compatibilityGroup } = this.catalog.settings(subject)
     const references = this.#resolveReferences(request, subject)
     const schema = this.#schemas.parse({ ...request, references }, subject)
+    return this.#incompatibilities(subject, request, schema, version)
+  }
+
+  #incompatibilities(subject: string, request: Content, schema: Schema, version: string | null): Incompatibility[] {
+    const { compatibilityLevel, compatibilityGroup } = this.catalog.settings(subject)
     const versions =
       version === null
         ? this.#compatibilityGroupVersions(subject, request.metadata, compatibilityGroup)
@@ -314,7 +318,7 @@ export class Registry {
   }
 
   /** Completes the request with values inherited from the settings and the previous version. */
-  #contentOf(subject: string, request: SchemaRequest, normalize: boolean): Content {
+  #contentOf(subject: string, request: SchemaRequest, normalize: boolean): { content: Content; parsed: Schema } {
     const settings = this.catalog.settings(subject)
     const references = this.#resolveReferences(request, subject)
     const parsed = this.#schemas.parse({ ...request, references }, subject)
@@ -329,7 +333,9 @@ export class Registry {
     } catch (error) {
       throw invalidSchema((error as Error).message)
     }
-    return { schemaType: request.schemaType, schema, references, metadata, ruleSet }
+    const content = { schemaType: request.schemaType, schema, references, metadata, ruleSet }
+    // The stored text is what readers will parse, so later checks must see that text if it differs from the request's.
+    return { content, parsed: schema === request.schema ? parsed : this.#schemas.parse(content, subject) }
   }
 
   #contractOf(subject: string, { metadata, ruleSet }: Contract): Contract {
@@ -361,9 +367,8 @@ export class Registry {
     throw noVersion(version)
   }
 
-  #checkCompatible(subject: string, content: Content): void {
-    const request = { ...content, id: null, version: null }
-    const problems = this.check(subject, request, null).map(describeIncompatibility)
+  #checkCompatible(subject: string, content: Content, parsed: Schema): void {
+    const problems = this.#incompatibilities(subject, content, parsed, null).map(describeIncompatibility)
     if (problems.length === 0) return
     const level = this.catalog.settings(subject).compatibilityLevel
     throw new RegistryError(
