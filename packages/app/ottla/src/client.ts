@@ -70,6 +70,7 @@ export {
   type PartitionSelection,
   type PlainOptions,
   type PlannedOffset,
+  type PositionReset,
   type Producer,
   type ProducerOptions,
   type ProducerRecord,

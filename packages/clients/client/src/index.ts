@@ -42,6 +42,7 @@ export type {
   ConsumerOptions,
   FetchOptions,
   OffsetReset,
+  PositionReset,
   RecordOf,
   StartOffset,
   Subscription,

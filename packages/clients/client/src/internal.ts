@@ -68,6 +68,7 @@ export {
   topicRights,
   unmaskRefusal,
 } from './engine/topic-rights.ts'
+export { findTruncation } from './engine/truncation.ts'
 export { brokerError, toKafkaError } from './errors.ts'
 export { type NodeWorldOptions, nodeWorld } from './node-world.ts'
 export { Acknowledge, acquiredIn } from './share/acquired.ts'

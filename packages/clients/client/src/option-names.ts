@@ -94,6 +94,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
   bufferBytes: knownAs(option.number, 'queued.max.messages.kbytes'),
   checkCrcs: option.boolean,
   maxHeaders: option.number,
+  onPositionReset: anyOf(option.function, oneOf(null)),
   onOversizedBatch: anyOf(option.function, oneOf(null)),
   streamsGroup: option.internal,
   onUnsubscribedTopics: option.internal,

@@ -183,7 +183,7 @@ async function partitionCounts(
   const names = new Set((topology?.subtopologies ?? []).flatMap(sourcesOf))
   const counts = Array.from(names, async (name): Promise<[string, number]> => {
     try {
-      const [topic] = await engine.topics([name], signal === undefined ? {} : { signal })
+      const [topic] = await engine.currentTopics([name], signal === undefined ? {} : { signal })
       return [name, topic!.partitions.length]
     } catch (error) {
       if (!(error instanceof KafkaError) || error.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw error

@@ -10,11 +10,11 @@ export type PartitionSelection = OneOrMany<string | TopicPartition>
 export async function partitionsOf(
   engine: Engine,
   selection: PartitionSelection,
-  { signal }: AdminCallOptions = {},
+  options: AdminCallOptions = {},
 ): Promise<TopicPartition[]> {
   const chosen = toArray(selection)
   const names = new Set(chosen.filter((one): one is string => typeof one === 'string'))
-  const infos = await engine.topics([...names], signal === undefined ? {} : { signal })
+  const infos = await engine.currentTopics([...names], options)
   const counts = new Map(infos.map(({ name, partitions }) => [name, partitions.length]))
   return chosen.flatMap((one) => {
     if (typeof one !== 'string') return [{ topic: one.topic, partition: one.partition }]

@@ -179,6 +179,14 @@ export class AssignedPartition {
     this.onChange?.(this)
   }
 
+  /** Fetches the records that have not been delivered again. Those in progress stay valid. */
+  refetch(): void {
+    const { position } = this
+    this.#requeued = []
+    this.#fetchFrom(position, -1)
+    this.onChange?.(this)
+  }
+
   /** Discards all fetched records and fetches from `offset` on, if it is known. */
   #fetchFrom(offset: number | null, leaderEpoch: number): void {
     this.fetchGeneration++
@@ -270,13 +278,19 @@ export class AssignedPartition {
    */
   #handleCorruption(records: ConsumerRecord[], error: string): ConsumerRecord[] {
     if (records.length > 0) return records
-    const offset = this.#reader.position
-    const times = this.#corruption.offset === offset ? this.#corruption.times + 1 : 1
-    if (times === MAX_CORRUPT_FETCHES || this.#reader.exceedsLimit) throw this.#corruptionError(error)
-    this.#corruption = { offset, times }
-    this.#fetchFrom(offset, -1)
+    const failure = this.#reader.exceedsLimit ? this.#corruptionError(error) : this.countCorruptFetch(error)
+    if (failure !== null) throw failure
+    this.#fetchFrom(this.#reader.position, -1)
     this.preferredReplica = -1
     return records
+  }
+
+  /** Returns the error for the application once the same position has been corrupt too often, and otherwise null. */
+  countCorruptFetch(reason: string): KafkaError | null {
+    const offset = this.#reader.position
+    const times = this.#corruption.offset === offset ? this.#corruption.times + 1 : 1
+    this.#corruption = { offset, times }
+    return times >= MAX_CORRUPT_FETCHES ? this.#corruptionError(reason) : null
   }
 
   #corruptionError(what: string): KafkaError {
@@ -291,7 +305,7 @@ export class AssignedPartition {
 }
 
 /** The maximum number of fetch attempts for a corrupt batch. */
-const MAX_CORRUPT_FETCHES = 3
+export const MAX_CORRUPT_FETCHES = 3
 
 export function keyOf(topic: string, partition: number): string {
   return `${topic}/${partition}`

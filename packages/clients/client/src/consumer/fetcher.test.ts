@@ -129,7 +129,7 @@ describe('the fetcher', () => {
     expect(partition.position).toBe(3)
   })
 
-  it('if the broker has lost records, discards them and continues before them', async () => {
+  it('if the broker has lost records, discards them and still delivers the buffered records before them', async () => {
     const { asked, fetcher, add, until } = script([
       { data: [{ records: Buffer.concat([batch(3, 4), batch(4, 4)]) }] },
       { data: [{ divergingEpoch: { epoch: 4, endOffset: 4, unknownTags: null } }] },
@@ -141,7 +141,7 @@ describe('the fetcher', () => {
       FetchRequest['topics'][number]['partitions'][number],
     ]
     expect([fetchOffset, lastFetchedEpoch, currentLeaderEpoch]).toEqual([5, 4, 5])
-    expect(asked[2]!.request.topics[0]!.partitions[0]).toMatchObject({ fetchOffset: 4, lastFetchedEpoch: 4 })
-    expect(partition.position).toBe(4)
+    expect(asked[2]!.request.topics[0]!.partitions[0]).toMatchObject({ fetchOffset: 3 })
+    expect(partition.position).toBe(3)
   })
 })

@@ -12,7 +12,7 @@ import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { FetchSession, type FetchTarget } from './fetch-session.ts'
-import type { FetchSettings } from './options.ts'
+import type { FetchSettings, PositionReset } from './options.ts'
 import { resolveOffsets } from './start-offsets.ts'
 
 /** The fetch state for one broker. */
@@ -186,6 +186,7 @@ export class Fetcher {
       assigned.committed = -1
       assigned.preferredReplica = -1
       assigned.seek('earliest')
+      this.#reportReset({ topic, partition, offset: position, reason: 'recreated' })
       this.wake()
     }
   }
@@ -391,17 +392,9 @@ export class Fetcher {
     partition.highWatermark = data.highWatermark
     partition.lastStableOffset = data.lastStableOffset
     partition.logStartOffset = data.logStartOffset
-    const { clock, logger } = this.#engine.world
+    const { clock } = this.#engine.world
     if (data.divergingEpoch.endOffset >= 0) {
-      const { topic, partition: index, fetchOffset } = partition
-      const to = Math.min(fetchOffset, data.divergingEpoch.endOffset)
-      logger.log('warn', 'a partition has lost records that this consumer had already read', {
-        topic,
-        partition: index,
-        from: fetchOffset,
-        to,
-      })
-      partition.seek(to, data.divergingEpoch.epoch)
+      this.#handleTruncation(partition, data.divergingEpoch)
       return false
     }
     if (data.preferredReadReplica >= 0) {
@@ -419,6 +412,31 @@ export class Fetcher {
     return true
   }
 
+  #handleTruncation(
+    assigned: AssignedPartition,
+    { epoch, endOffset }: FetchResponsePartitionData['divergingEpoch'],
+  ): void {
+    const { topic, partition, position } = assigned
+    // Only prefetched records were lost. Seeking to `endOffset` would skip the buffered records before it.
+    if (endOffset >= position && assigned.processedEpoch <= epoch) {
+      assigned.refetch()
+      return
+    }
+    const to = Math.min(position, endOffset)
+    const message = 'a partition has lost records that this consumer had already read'
+    this.#engine.world.logger.log('warn', message, { topic, partition, from: position, to })
+    assigned.seek(to, epoch)
+    this.#reportReset({ topic, partition, offset: position, reason: 'truncated' })
+  }
+
+  #reportReset(reset: PositionReset): void {
+    try {
+      this.#settings.onPositionReset?.(reset)
+    } catch (error) {
+      this.fail(error as Error)
+    }
+  }
+
   #handlePartitionError(partition: AssignedPartition, data: FetchResponsePartitionData, response: FetchResponse): void {
     const { errorCode, currentLeader } = data
     const { topic, partition: index } = partition
@@ -430,7 +448,19 @@ export class Fetcher {
       const { position } = partition
       partition.seek('reset')
       partition.outOfRange = position
+      this.#reportReset({ topic, partition: index, offset: position, reason: 'out-of-range' })
       return
+    }
+    // The protocol marks this error as retriable for producers. For a fetch, it means that the stored data is lost. The
+    // intact records before it are delivered first.
+    if (
+      errorCode === ErrorCode.CORRUPT_MESSAGE &&
+      !fromFollower &&
+      !partition.hasRecords &&
+      !partition.hasActiveBatch
+    ) {
+      const error = partition.countCorruptFetch('the broker reports that its data is damaged or missing')
+      if (error !== null) this.fail(error)
     }
     const { metadata } = this.#engine
     if (metadata.learnLeader(topic, index, currentLeader, response.nodeEndpoints)) return

@@ -51,6 +51,24 @@ export interface FetchOptions {
    * calls this function and skips the rest of the batch.
    */
   readonly onOversizedBatch?: OnOversizedBatch | null
+  /**
+   * Called when the position in a partition has become invalid, before any further record of it is delivered. Use it to
+   * discard state that was derived from earlier records. It may call `seek`. If it throws, the consumer fails.
+   */
+  readonly onPositionReset?: ((reset: PositionReset) => void) | null
+}
+
+export interface PositionReset {
+  readonly topic: string
+  readonly partition: number
+  /** The offset that the consumer would have read next. */
+  readonly offset: number
+  /**
+   * - `truncated`: delivered records no longer exist (KIP-320). The consumer continues where the log diverges.
+   * - `recreated`: the topic has a new id. The consumer continues at its start.
+   * - `out-of-range`: the log does not contain the offset. The consumer follows `autoOffsetReset`.
+   */
+  readonly reason: 'truncated' | 'recreated' | 'out-of-range'
 }
 
 /** The records from `offset` to before `nextOffset` are skipped. */
@@ -81,6 +99,7 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
     bufferBytes: options.bufferBytes ?? 64 * 1024 * 1024,
     checkCrcs: options.checkCrcs ?? true,
     maxHeaders: options.maxHeaders ?? Infinity,
+    onPositionReset: options.onPositionReset ?? null,
     onOversizedBatch: options.onOversizedBatch ?? null,
   }
 }

@@ -18,6 +18,7 @@ import {
   DEFAULT_CALL_TIMEOUT_MS,
   DEFAULT_METADATA_MAX_AGE_MS,
   DEFAULT_MISSING_TOPIC_TIMEOUT_MS,
+  DEFAULT_PARTITION_DISCOVERY_MS,
   type EngineOptions,
 } from './options.ts'
 
@@ -251,6 +252,18 @@ export class Engine {
     }
   }
 
+  /** Like `topics`, but bypasses the cache. Use it wherever a result must cover all partitions of a topic. */
+  async currentTopics(
+    names: readonly string[],
+    options: { readonly signal?: AbortSignal; readonly totalTimeoutMs?: number } = {},
+  ): Promise<TopicInfo[]> {
+    if (names.some((name) => this.metadata.topic(name) !== null)) {
+      const deadline = this.deadline(options.totalTimeoutMs, options.signal)
+      await deadline.within(this.refresh(names), () => this.#channels.problem('Metadata'))
+    }
+    return await this.topics(names, options)
+  }
+
   /** Returns all topics that this user is authorized to describe. Does not store their metadata. */
   async allTopics(options: { readonly signal?: AbortSignal } = {}): Promise<TopicInfo[]> {
     const body = MetadataRequestType.create({ topics: null })
@@ -291,13 +304,26 @@ export class Engine {
       this.#rotateMetadataSource()
     const response = await this.call(MetadataRequestType, body, anyBroker)
     if (this.metadata.learn(response) === 'stale') this.#rotateMetadataSource()
-    this.#refreshTimer?.cancel()
+    // A refresh of some topics must not postpone the periodic refresh of the others.
+    if (this.#refreshTimer === null) this.#scheduleRefresh(this.world.clock.monotonic())
+  }
+
+  /** Looks for new partitions at short intervals. Only a full refresh evicts topics and asks another broker. */
+  #scheduleRefresh(lastFullRefreshMs: number): void {
     if (this.#closed) return
-    const { metadataMaxAgeMs = DEFAULT_METADATA_MAX_AGE_MS } = this.options
-    this.#refreshTimer = this.world.clock.schedule(metadataMaxAgeMs, () => {
-      this.metadata.dropUnused()
-      this.#rotateMetadataSource()
-      this.refresh().catch(() => {})
+    const { clock } = this.world
+    const { metadataMaxAgeMs } = this.options
+    this.#refreshTimer = clock.schedule(metadataMaxAgeMs ?? DEFAULT_PARTITION_DISCOVERY_MS, () => {
+      const nowMs = clock.monotonic()
+      const isFull = metadataMaxAgeMs !== undefined || nowMs - lastFullRefreshMs >= DEFAULT_METADATA_MAX_AGE_MS
+      if (isFull) {
+        this.metadata.dropUnused()
+        this.#rotateMetadataSource()
+      }
+      const names = isFull ? this.metadata.names() : this.metadata.accessibleNames()
+      const scheduleNext = (): void => this.#scheduleRefresh(isFull ? nowMs : lastFullRefreshMs)
+      if (isFull || names.length > 0) this.refresh(names).then(scheduleNext, scheduleNext)
+      else scheduleNext()
     })
   }
 

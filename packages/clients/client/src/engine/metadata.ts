@@ -98,6 +98,11 @@ export class Metadata {
     return [...this.#topics.keys()]
   }
 
+  /** Like `names`, without the topics that are missing or that the brokers have refused. */
+  accessibleNames(): string[] {
+    return this.names().filter((name) => this.topicError(name) === ErrorCode.NONE)
+  }
+
   /** Evicts topics that were not used during the last two intervals between calls. */
   dropUnused(): void {
     for (const [name, topic] of this.#topics) {

@@ -16,7 +16,10 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs?: number
   /** The maximum time for a call with all its retries, in ms. Default 60 s. */
   readonly callTimeoutMs?: number
-  /** The client refreshes its metadata after this time, in ms, to find new partitions. Default 5 min. */
+  /**
+   * How often the client looks for new partitions, and for new topics that match a pattern, in ms. By default it looks
+   * for partitions every 15 s, and for topics every 5 min, because that lists the whole cluster.
+   */
   readonly metadataMaxAgeMs?: number
   /**
    * The time in ms until a missing topic is an error. Before that, the client waits, because the topic may soon be
@@ -43,4 +46,5 @@ export interface EngineOptions extends ConnectionOptions {
 export const DEFAULT_CLIENT_ID = 'ottla'
 export const DEFAULT_CALL_TIMEOUT_MS = 60_000
 export const DEFAULT_METADATA_MAX_AGE_MS = 300_000
+export const DEFAULT_PARTITION_DISCOVERY_MS = 15_000
 export const DEFAULT_MISSING_TOPIC_TIMEOUT_MS = 5000

@@ -12,6 +12,8 @@ import { Partitioner } from './partitioner.ts'
 import type { PendingSend } from './pending-send.ts'
 import { MAX_REQUESTS_IN_FLIGHT } from './sender.ts'
 
+const NEW_PARTITION_TIMEOUT_MS = 500
+
 /** The records of one call. They are null until the serializer has finished. */
 export interface QueuedSend {
   records: readonly QueuedRecord[] | null
@@ -33,6 +35,8 @@ export class TopicQueue {
   readonly #queues: PartitionQueue[] = []
   #waiting: QueuedSend[] = []
   #isFetchingMetadata = false
+  /** Sends that have already waited for new partitions. They fail if they still name an unknown one. */
+  readonly #checkedSends = new WeakSet<QueuedSend>()
   #isAwaitingMemory = false
   /** Active while sends are waiting. Fires no later than the oldest one's deadline. */
   #timer: Timer | null = null
@@ -73,7 +77,7 @@ export class TopicQueue {
         return
       }
       const info = this.#engine.metadata.topic(this.name)
-      if (info === null) {
+      if (info === null || (namesUnknownPartition(next.records, info) && !this.#checkedSends.has(next))) {
         if (!this.#isFetchingMetadata) void this.#fetchMetadata()
         return
       }
@@ -137,13 +141,27 @@ export class TopicQueue {
   async #fetchMetadata(): Promise<void> {
     this.#isFetchingMetadata = true
     try {
-      await this.#engine.topics([this.name], { create: this.#settings.allowAutoTopicCreation })
+      if (this.#engine.metadata.topic(this.name) === null)
+        await this.#engine.topics([this.name], { create: this.#settings.allowAutoTopicCreation })
+      else await this.#awaitNewPartitions()
       this.#isFetchingMetadata = false
     } catch (error) {
       this.#isFetchingMetadata = false
       this.fail(error as Error)
     }
     this.pump()
+  }
+
+  /** Tries for a short time, because the broker that is asked may not have learned of a new partition yet. */
+  async #awaitNewPartitions(): Promise<void> {
+    const sends = [...this.#waiting]
+    const deadline = this.#engine.deadline(NEW_PARTITION_TIMEOUT_MS)
+    do {
+      await this.#engine.refresh([this.name])
+      const info = this.#engine.metadata.topic(this.name)
+      if (info === null || !sends.some(({ records }) => namesUnknownPartition(records ?? [], info))) return
+    } while (await deadline.backOff())
+    for (const send of sends) this.#checkedSends.add(send)
   }
 
   #appendToPartition(info: TopicInfo, record: QueuedRecord, pendingSend: PendingSend, index: number): void {
@@ -161,6 +179,11 @@ export class TopicQueue {
     this.#queues[partition] ??= new PartitionQueue(this.name, partition, maxInFlight, transactionalId !== null)
     this.#accumulator.append(this.#queues[partition], record, pendingSend, index)
   }
+}
+
+function namesUnknownPartition(records: readonly QueuedRecord[], { partitions }: TopicInfo): boolean {
+  for (const { partition } of records) if (partition >= partitions.length) return true
+  return false
 }
 
 function lengthOf(value: Encoded | null): number {

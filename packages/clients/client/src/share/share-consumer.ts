@@ -1,10 +1,9 @@
-import { readFailureCause, settledWithin, sleep } from '@ottla/base'
+import { backoffMs, readFailureCause, settledWithin, sleep } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
 import { deserialize } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import { isNonRetriable } from '../consumer/retry.ts'
-import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { addToGroup } from '../group-by.ts'
@@ -12,9 +11,10 @@ import { SHARE_RUN_OPTIONS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { Acknowledge } from './acquired.ts'
-import { ShareMember } from './share-member.ts'
+import { type ShareAssignment, ShareMember } from './share-member.ts'
 import { type AcquiredRecord, type SharePartition, ShareSession } from './share-session.ts'
 
+const METADATA_BACKOFF_MS = 50
 const OUTAGE_BACKOFF_MS = 1000
 
 export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = string> {
@@ -68,7 +68,10 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   readonly #lane = `share-${nextConsumerId++}`
   readonly #sessions = new Map<number, { readonly session: ShareSession; readonly done: Promise<void> }>()
   readonly #typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>
-  #assigned: readonly TopicPartition[] = []
+  readonly #topicNames: readonly string[]
+  #assigned: ShareAssignment = []
+  #hasUnknownLeaders = false
+  #isFindingLeaders = false
   readonly #queue: AcquiredRecord[] = []
   /** Wakes the workers that wait for records. */
   readonly #idleWorkers: (() => void)[] = []
@@ -84,12 +87,12 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.#engine = engine
     this.#options = options
     this.#spans = new Spans(engine, options.groupId)
-    const names = options.topics.map((topic) => (typeof topic === 'string' ? topic : topic.name))
+    this.#topicNames = options.topics.map((topic) => (typeof topic === 'string' ? topic : topic.name))
     this.#typedTopics = new Map(
       options.topics.flatMap((topic) => (typeof topic === 'string' ? [] : [[topic.name, topic]])),
     )
-    this.#member = new ShareMember(engine, options.groupId, names, (partitions) => {
-      this.#assigned = partitions
+    this.#member = new ShareMember(engine, options.groupId, this.#topicNames, (assignment) => {
+      this.#assigned = assignment
       this.#assignToSessions()
     })
   }
@@ -209,12 +212,16 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     if (this.#stopped) return
     const { metadata } = this.#engine
     const byLeader = new Map<number, SharePartition[]>(Array.from(this.#sessions.keys(), (id) => [id, []]))
-    for (const { topic, partition } of this.#assigned) {
-      const leader = metadata.leader(topic, partition)?.leader
-      if (leader === undefined) continue
-      const one = { topic, topicId: metadata.topic(topic)!.id, partition }
-      addToGroup(byLeader, leader, one)
+    this.#hasUnknownLeaders = false
+    for (const { topicId, partitions } of this.#assigned) {
+      const info = metadata.topicById(topicId)
+      for (const partition of partitions) {
+        const leader = info?.partitions[partition]?.leader ?? -1
+        if (info === null || leader < 0) this.#hasUnknownLeaders = true
+        else addToGroup(byLeader, leader, { topic: info.name, topicId, partition })
+      }
     }
+    if (this.#hasUnknownLeaders && !this.#isFindingLeaders) void this.#findLeaders()
     for (const [id, partitions] of byLeader) {
       const known = this.#sessions.get(id)
       const session = known?.session ?? this.#createSession(id)
@@ -226,6 +233,18 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.#wake()
   }
 
+  /** No session fetches a new or leaderless partition, so no error response would ever trigger a refresh. */
+  async #findLeaders(): Promise<void> {
+    this.#isFindingLeaders = true
+    for (let attempt = 0; this.#hasUnknownLeaders && !this.#stopped; attempt++) {
+      await this.#engine.refresh(this.#topicNames).catch((error: unknown) => {
+        if (!(error instanceof KafkaError && error.retriable) && !this.#stopped) this.#fail(error)
+      })
+      await sleep(this.#engine.world.clock, backoffMs(attempt, METADATA_BACKOFF_MS, OUTAGE_BACKOFF_MS))
+    }
+    this.#isFindingLeaders = false
+  }
+
   #createSession(id: number): ShareSession {
     return new ShareSession(this.#engine, id, {
       groupId: this.#options.groupId,
@@ -235,6 +254,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       maxLockMs: this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS,
       hasCapacity: () => this.#queue.length === 0 && !this.#stopped,
       awaitCapacity: () => this.#awaitCapacity(),
+      onError: (error) => this.#fail(error),
       onRecords: (records) => {
         this.#queue.push(...records)
         wake(this.#idleWorkers)

@@ -1,9 +1,10 @@
 import { randomUuid, sleep, type Uuid } from '@ottla/base'
 import { ErrorCode, errorInfo, ShareGroupHeartbeatRequestType } from '@ottla/protocol'
-import type { TopicPartition } from '../engine/call-leaders.ts'
 import { groupCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
-import { brokerError, KafkaError } from '../errors.ts'
+import { KafkaError } from '../errors.ts'
+
+export type ShareAssignment = readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[]
 
 /** A member of a share group (KIP-932). It sends heartbeats, and their responses contain the partitions to read. */
 export class ShareMember {
@@ -11,7 +12,7 @@ export class ShareMember {
   readonly #engine: Engine
   readonly #groupId: string
   readonly #topics: readonly string[]
-  readonly #onAssigned: (partitions: readonly TopicPartition[]) => void
+  readonly #onAssigned: (assignment: ShareAssignment) => void
   #epoch = 0
   #hasLeft = false
   #running: Promise<void> | null = null
@@ -21,7 +22,7 @@ export class ShareMember {
     engine: Engine,
     groupId: string,
     topics: readonly string[],
-    onAssigned: (partitions: readonly TopicPartition[]) => void,
+    onAssigned: (assignment: ShareAssignment) => void,
   ) {
     this.#engine = engine
     this.#groupId = groupId
@@ -49,7 +50,7 @@ export class ShareMember {
         )
         this.#epoch = response.memberEpoch
         const { topicPartitions } = response.assignment ?? { topicPartitions: null }
-        if (topicPartitions !== null) this.#onAssigned(await this.#resolveTopicNames(topicPartitions))
+        if (topicPartitions !== null) this.#onAssigned(topicPartitions)
         await this.#pause(response.heartbeatIntervalMs)
         continue
       } catch (error) {
@@ -85,18 +86,6 @@ export class ShareMember {
       memberId,
       memberEpoch,
       subscribedTopicNames: topics,
-    })
-  }
-
-  async #resolveTopicNames(
-    topics: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
-  ): Promise<TopicPartition[]> {
-    const { metadata } = this.#engine
-    if (topics.some(({ topicId }) => metadata.topicById(topicId) === null)) await this.#engine.refresh(this.#topics)
-    return topics.flatMap(({ topicId, partitions }) => {
-      const name = metadata.topicById(topicId)?.name
-      if (name === undefined) throw brokerError(ErrorCode.UNKNOWN_TOPIC_ID, null, { request: 'Metadata' })
-      return partitions.map((partition) => ({ topic: name, partition }))
     })
   }
 

@@ -80,6 +80,7 @@ it('delivers only acquired records, and acknowledges each of them', async () => 
     maxLockMs: 1000,
     hasCapacity: () => true,
     awaitCapacity: () => Promise.resolve(),
+    onError: (error) => expect.unreachable(error.message),
     onRecords: (some) => {
       acquired.push(...some)
       const fates = [Acknowledge.accept, Acknowledge.accept, Acknowledge.reject]
@@ -135,6 +136,7 @@ it('rejects the records of an oversized batch, and releases those from a corrupt
     maxLockMs: 1000,
     hasCapacity: () => true,
     awaitCapacity: () => Promise.resolve(),
+    onError: (error) => expect.unreachable(error.message),
     onRecords: (some) => {
       for (const { acknowledge } of some) acknowledge(Acknowledge.accept)
     },

@@ -7,10 +7,11 @@ import {
   ShareFetchRequestType,
   type ShareFetchResponsePartitionData,
 } from '@ottla/protocol'
+import { MAX_CORRUPT_FETCHES } from '../consumer/assigned-partition.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
-import { KafkaError } from '../errors.ts'
+import { brokerError, KafkaError } from '../errors.ts'
 import { addToGroup } from '../group-by.ts'
 import { Acknowledge, acquiredIn } from './acquired.ts'
 import { ShareLocks } from './share-locks.ts'
@@ -43,6 +44,7 @@ export interface ShareSessionOptions {
   readonly hasCapacity: () => boolean
   /** Resolves when `hasCapacity` may have changed, or after a short time. */
   readonly awaitCapacity: () => Promise<void>
+  readonly onError: (error: KafkaError) => void
   readonly onRecords: (records: readonly AcquiredRecord[]) => void
 }
 
@@ -58,6 +60,7 @@ export class ShareSession {
   #inSession = new Map<string, SharePartition>()
   #pendingAcks = new Map<SharePartition, Acknowledgement[]>()
   readonly #locks: ShareLocks
+  readonly #corruptFetches = new WeakMap<SharePartition, number>()
   #epoch = 0
   #closed = false
 
@@ -142,10 +145,13 @@ export class ShareSession {
     this.#inSession = desired
     this.#epoch = this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
     const staleTopics = new Set<string>()
+    let hasRecords = false
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const partition = desired.get(`${topicId}/${data.partitionIndex}`)
         if (partition === undefined) continue
+        this.#checkPartitionError(partition, data)
+        hasRecords ||= data.acquiredRecords.length > 0
         if (data.errorCode !== ErrorCode.NONE) staleTopics.add(partition.topic)
         else if (this.#engine.cpu === null) this.#deliverAcquired(partition, data)
         else this.#engine.cpu.measure(() => this.#deliverAcquired(partition, data))
@@ -153,6 +159,19 @@ export class ShareSession {
     }
     // The leader may have changed. With fresh metadata, the partitions move to the session with the new one.
     if (staleTopics.size > 0) await this.#engine.refresh([...staleTopics])
+    // The broker reports an error without waiting, so the next fetch would spin.
+    if (staleTopics.size > 0 && !hasRecords) await sleep(this.#engine.world.clock, RETRY_MS)
+  }
+
+  /** Reports an error that retrying cannot resolve. The session stays open, so processed records are acknowledged. */
+  #checkPartitionError(fetched: SharePartition, { errorCode, errorMessage }: ShareFetchResponsePartitionData): void {
+    const corruptFetches = errorCode === ErrorCode.CORRUPT_MESSAGE ? (this.#corruptFetches.get(fetched) ?? 0) + 1 : 0
+    this.#corruptFetches.set(fetched, corruptFetches)
+    if (errorCode === ErrorCode.NONE) return
+    const { topic, partition } = fetched
+    const error = brokerError(errorCode, errorMessage, { request: 'ShareFetch', topic, partition })
+    const isTransient = error.retriable || TRANSIENT_PARTITION_ERRORS.has(errorCode)
+    if (!isTransient || corruptFetches >= MAX_CORRUPT_FETCHES) this.#options.onError(error)
   }
 
   #deliverAcquired(partition: SharePartition, data: ShareFetchResponsePartitionData): void {
@@ -276,6 +295,13 @@ const FINAL_EPOCH = -1
 const FIRST_VERSION_WITH_RENEWAL = 2
 const LARGEST_EPOCH = 2 ** 31 - 1
 const RETRY_MS = 100
+/** Brokers report these while a share partition is being loaded or moved. */
+const TRANSIENT_PARTITION_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.FENCED_STATE_EPOCH,
+  ErrorCode.OFFSET_OUT_OF_RANGE,
+  ErrorCode.UNKNOWN_SERVER_ERROR,
+])
 const SESSION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.SHARE_SESSION_NOT_FOUND,
   ErrorCode.INVALID_SHARE_SESSION_EPOCH,

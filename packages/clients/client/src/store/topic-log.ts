@@ -19,11 +19,14 @@ export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions
  */
 export class TopicLog {
   readonly #topic: string
+  /** Without `partitions`, the state depends on a total order, which must survive a partition added by mistake. */
+  readonly #target: { readonly partition?: number }
   readonly #reader: TopicReader
   readonly #consumer: Consumer
   readonly #producer: Producer
 
-  private constructor(kafka: Kafka, { topic, apply, reset }: TopicLogOptions) {
+  private constructor(kafka: Kafka, { topic, partitions, apply, reset }: TopicLogOptions) {
+    this.#target = partitions === undefined ? { partition: 0 } : {}
     this.#topic = topic
     this.#reader = new TopicReader(kafka.engine, {
       topic,
@@ -33,6 +36,9 @@ export class TopicLog {
       },
     })
     this.#consumer = kafka.consumer({
+      topics: [topic],
+      autoOffsetReset: 'earliest',
+      onPositionReset: (reset) => this.#reader.onPositionReset(reset),
       isTraced: false,
       isolationLevel: 'read_committed',
       // Otherwise one oversized batch would permanently stop every reader of the topic.
@@ -44,9 +50,9 @@ export class TopicLog {
   /** Creates the topic if it is missing. Resolves when all its records were applied. */
   static async open(kafka: Kafka, options: TopicLogOptions): Promise<TopicLog> {
     await prepareCompacted(kafka.engine, options)
-    const [info] = await retryOnUnknownTopic(kafka.engine, () => kafka.admin().topics.describe(options.topic))
+    await retryOnUnknownTopic(kafka.engine, () => kafka.admin().topics.describe(options.topic))
     const log = new TopicLog(kafka, options)
-    log.#reader.follow(log.#consumer, info!)
+    log.#reader.follow(log.#consumer)
     // This does not wait for the open transaction of another application, which may take a minute.
     await log.#reader.catchUp()
     return log
@@ -63,7 +69,7 @@ export class TopicLog {
     this.#reader.checkTopicId()
     const stored = await this.#producer.sendBatch(
       this.#topic,
-      records.map(([key, value]) => ({ key, value })),
+      records.map(([key, value]) => ({ key, value, ...this.#target })),
     )
     for (const { partition, offset } of stored) await this.#reader.readTo(partition, offset! + 1)
   }

@@ -3,10 +3,13 @@ import type { BatchLimits } from '@ottla/protocol'
 import { type ListOffsetsOptions, Offsets } from '../admin/offsets.ts'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
+import type { RecordBatch } from '../consumer/batch.ts'
 import type { Consumer } from '../consumer/consumer.ts'
+import type { PositionReset } from '../consumer/options.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
+import { findTruncation } from '../engine/truncation.ts'
 import { KafkaError } from '../errors.ts'
 import { committedRecords } from './committed-records.ts'
 import { retryOnUnknownTopic } from './compacted-topic.ts'
@@ -15,7 +18,7 @@ export interface TopicReaderOptions {
   readonly topic: string
   /** Receives each committed record, in partition order. Throws if the record is invalid. */
   readonly apply: (record: ConsumerRecord) => void
-  /** Discards the state before the topic is replayed from its start. Without it, a recreated topic is an error. */
+  /** Discards the state before the topic is replayed. Without it, a recreated or truncated topic is an error. */
   readonly reset?: (() => void) | undefined
   /**
    * Fails with CORRUPT_MESSAGE at an invalid record or an oversized batch. By default they are skipped with a warning,
@@ -27,6 +30,7 @@ export interface TopicReaderOptions {
 
 /** Transaction markers and compacted gaps deliver no record, so a follower also polls its consumer's position. */
 const POLL_INTERVAL_MS = 50
+const RECORDS_PER_STEP = 100
 /** A reader idle for longer replays the topic, because compaction may have removed tombstones that it never saw. */
 const MAX_IDLE_MS = 3_600_000
 
@@ -37,6 +41,11 @@ export class TopicReader {
   readonly #mutex = new Mutex()
   /** The next offset to apply, by partition. */
   readonly #positions = new Map<number, number>()
+  /** The end offset and leader epoch of each partition's last record, and the last epoch in which it still existed. */
+  readonly #lastApplied = new Map<number, { offset: number; leaderEpoch: number; verifiedInEpoch: number }>()
+  /** Increases whenever the state is discarded. */
+  #generation = 0
+  #activeBatches = 0
   readonly #waiters: (() => void)[] = []
   #topicId: Uuid = ZERO_UUID
   #hasState = false
@@ -49,13 +58,24 @@ export class TopicReader {
     this.#options = options
   }
 
-  /** Applies new records as they arrive, until the caller closes the consumer, which must be `read_committed`. */
-  follow(consumer: Consumer, { name: topic, partitions }: TopicInfo): void {
+  /**
+   * Applies new records as they arrive, until the caller closes the consumer. The consumer must read the whole topic
+   * from its start with `read_committed`, and forward `onPositionReset`.
+   */
+  follow(consumer: Consumer): void {
     this.#consumer = consumer
-    consumer.assign(partitions.map(({ index }) => ({ topic, partition: index, offset: 'earliest' })))
-    const eachBatch = ({ records }: { readonly records: readonly ConsumerRecord[] }): void => {
+    const budget = LoopBudget.of(this.#engine.world.clock)
+    const applyBatch = async (batch: RecordBatch): Promise<void> => {
       this.checkTopicId()
-      this.#apply(records)
+      for (let from = 0; from < batch.records.length; from += RECORDS_PER_STEP) {
+        while (budget.isSpent) await budget.refilled()
+        if (batch.isStale) return
+        budget.timed(() => this.#apply(batch.records.slice(from, from + RECORDS_PER_STEP)))
+      }
+    }
+    const eachBatch = (batch: RecordBatch): Promise<void> => {
+      this.#activeBatches++
+      return applyBatch(batch).finally(() => this.#activeBatches--)
     }
     const fail = (error: Error): void => {
       this.#failure = error
@@ -74,6 +94,9 @@ export class TopicReader {
       isolation: 'committed',
       ...options,
     })
+    const info = this.#engine.metadata.topic(this.#options.topic)
+    this.checkTopicId(info)
+    if (info !== null) await this.#checkTruncation(info, options)
     for (const { partition, offset } of ends) await this.#awaitConsumer(partition, offset)
   }
 
@@ -102,19 +125,42 @@ export class TopicReader {
   rewind(): void {
     this.#options.reset?.()
     this.#positions.clear()
+    this.#lastApplied.clear()
     this.#hasState = false
+    this.#generation++
+    for (const assigned of this.#consumer?.assignment ?? []) this.#consumer!.seek(assigned, 'earliest')
   }
 
   /** If the topic was recreated, discards the state, or throws INCONSISTENT_TOPIC_ID if there is no `reset`. */
   checkTopicId(info: TopicInfo | null = this.#engine.metadata.topic(this.#options.topic)): void {
     if (info === null || info.id === ZERO_UUID || info.id === this.#topicId) return
-    const { topic, reset } = this.#options
-    if (this.#topicId !== ZERO_UUID) {
-      const message = `the topic ${topic} was deleted and recreated. Restart this service to load its new contents`
-      if (this.#hasState && reset === undefined) throw new KafkaError('INCONSISTENT_TOPIC_ID', message, { topic })
-      this.rewind()
-    }
+    if (this.#topicId !== ZERO_UUID) this.#reload('INCONSISTENT_TOPIC_ID', 'deleted and recreated')
     this.#topicId = info.id
+  }
+
+  onPositionReset({ reason }: PositionReset): void {
+    if (reason === 'recreated') this.checkTopicId()
+    else this.#reload('OFFSET_OUT_OF_RANGE', 'truncated')
+  }
+
+  #reload(code: 'INCONSISTENT_TOPIC_ID' | 'OFFSET_OUT_OF_RANGE', event: string): void {
+    const { topic, reset } = this.#options
+    if (this.#hasState && reset === undefined) {
+      const message = `the topic ${topic} was ${event}. Restart this service to load its new contents`
+      throw new KafkaError(code, message, { topic })
+    }
+    this.rewind()
+  }
+
+  /** A log that has grown again after a truncation differs only in its leader epochs, which only a new leader changes. */
+  async #checkTruncation({ name, partitions }: TopicInfo, options: AdminCallOptions): Promise<void> {
+    for (const [partition, last] of [...this.#lastApplied]) {
+      const currentEpoch = partitions[partition]?.leaderEpoch ?? -1
+      if (currentEpoch === last.verifiedInEpoch) continue
+      const truncation = await findTruncation(this.#engine, name, { partition, ...last }, options)
+      if (truncation === null) last.verifiedInEpoch = currentEpoch
+      else if (this.#lastApplied.get(partition) === last) this.#reload('OFFSET_OUT_OF_RANGE', 'truncated')
+    }
   }
 
   #fetchToEnd({ isolation = 'committed', ...options }: ListOffsetsOptions): Promise<void> {
@@ -124,6 +170,7 @@ export class TopicReader {
       const partitions = info!.partitions.map(({ index }) => ({ topic, partition: index }))
       const ends = await new Offsets(this.#engine).list(partitions, 'end', { ...options, isolation })
       this.checkTopicId(info)
+      await this.#checkTruncation(info!, options)
       const nowMs = this.#engine.world.clock.monotonic()
       const isTruncated = ends.some(({ partition, offset }) => offset < this.position(partition))
       if (reset !== undefined && (isTruncated || nowMs - this.#lastReadMs > MAX_IDLE_MS)) this.rewind()
@@ -144,15 +191,21 @@ export class TopicReader {
   }
 
   async #awaitConsumer(partition: number, offset: number): Promise<void> {
-    const { topic } = this.#options
-    for (;;) {
+    const location = { topic: this.#options.topic, partition }
+    const consumer = this.#consumer!
+    for (const generation = this.#generation; generation === this.#generation; ) {
       this.checkTopicId()
+      if (this.#failure !== null)
+        throw new Error(`the topic ${location.topic} cannot be read: ${this.#failure.message}`)
       if (this.position(partition) >= offset) return
-      if (this.#failure !== null) throw new Error(`the topic ${topic} cannot be read: ${this.#failure.message}`)
       const applied = new Promise<true>((resolve) => this.#waiters.push(() => resolve(true)))
       if ((await Promise.race([applied, sleep(this.#engine.world.clock, POLL_INTERVAL_MS)])) === true) continue
-      if ((this.#consumer!.position({ topic, partition }) ?? 0) >= offset) this.#positions.set(partition, offset)
+      // During a batch, the consumer's position is ahead of the applied records.
+      if (this.#activeBatches > 0 || this.#failure !== null || !consumer.isAssigned(location)) continue
+      if ((consumer.position(location) ?? 0) >= offset) this.#positions.set(partition, offset)
     }
+    // The topic is being reloaded, and may never reach `offset` again.
+    await this.catchUp({ isolation: 'uncommitted' })
   }
 
   #apply(records: readonly ConsumerRecord[]): void {
@@ -171,6 +224,10 @@ export class TopicReader {
         invalid.count++
       }
       this.#positions.set(partition, offset + 1)
+    }
+    if (records.length > 0) {
+      const { partition, offset, leaderEpoch } = records.at(-1)!
+      this.#lastApplied.set(partition, { offset: offset + 1, leaderEpoch, verifiedInEpoch: leaderEpoch })
     }
     if (invalid !== null) this.#engine.world.logger.log('warn', 'invalid records are skipped', { topic, ...invalid })
     this.#wake()

@@ -52,7 +52,6 @@ export class ConfigStore {
     const topic = config['config.storage.topic']
     store.#log = await TopicLog.open(kafka, {
       topic,
-      partitions: 1,
       replicationFactor: config['config.storage.replication.factor'],
       configs: topicConfigsOf(workerProps, 'config'),
       apply: (key, value, { offset }) => {

@@ -105,7 +105,7 @@ async function committed(
   groupId: string,
   names: readonly string[],
 ): Promise<{ topic: string; partitions: FetchOffsetsPartition[] }[]> {
-  const infos = await engine.topics(names)
+  const infos = await engine.currentTopics(names)
   const requested = infos.map(({ name, partitions }) => ({
     name,
     partitionIndexes: partitions.map(({ index }) => index),

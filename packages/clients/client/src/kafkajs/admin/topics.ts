@@ -128,7 +128,7 @@ export async function deleteTopicRecords(
   const { topic, partitions } = options
   if (typeof topic !== 'string' || topic === '') throw invalid(`Invalid topic "${String(topic)}"`)
   if (!partitions?.length) throw invalid('Invalid partitions')
-  const [info] = await engine.topics([topic])
+  const [info] = await engine.currentTopics([topic])
   const missing = partitions.filter(({ partition }) => (info?.partitions[partition]?.leader ?? -1) < 0)
   if (missing.length > 0) {
     const error = new KafkaJSBrokerNotFound('Could not find the leader for the partition', { retriable: false })

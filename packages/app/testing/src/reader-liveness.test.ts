@@ -1,0 +1,105 @@
+/** No client waits silently after its topic has changed: it either continues, or reports an error. */
+import { Kafka } from '@ottla/client'
+import { expect, it, onTestFinished } from 'vitest'
+import { startKafka } from './index.ts'
+
+const POLL = { timeout: 15_000 }
+
+async function start(config: Record<string, string> = {}) {
+  const server = await startKafka({ topics: ['jobs', 'other'], config })
+  const [kafka, operator] = [1, 2].map(() => new Kafka({ brokers: server.brokers, logger: 'error' })) as [Kafka, Kafka]
+  onTestFinished(async () => {
+    await Promise.all([kafka.close(), operator.close()])
+    await server.stop()
+  })
+  const addPartition = async (): Promise<void> => {
+    await operator.admin().topics.addPartitions('jobs', 2)
+    await operator.producer().send('jobs', { partition: 1, value: 'new' })
+  }
+  await kafka.producer().send('jobs', { value: 'old' })
+  return { server, kafka, admin: operator.admin(), addPartition }
+}
+
+async function startWorker({ kafka, admin }: Awaited<ReturnType<typeof start>>) {
+  await admin.configs.change({ type: 'group', name: 'workers' }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  const values: string[] = []
+  const worker = kafka.shareConsumer({ groupId: 'workers', topics: ['jobs'] })
+  const outcome = worker.run(({ value }) => void values.push(String(value))).catch((error: unknown) => error)
+  await expect.poll(() => values, POLL).toEqual(['old'])
+  return { values, outcome }
+}
+
+const FAST_HEARTBEATS = { 'group.share.heartbeat.interval.ms': '100', 'group.share.min.heartbeat.interval.ms': '100' }
+
+it('a running producer writes to a new partition, in call order, and still refuses one that does not exist', async () => {
+  const { kafka, addPartition } = await start()
+  await addPartition()
+  const producer = kafka.producer()
+  const results = await Promise.allSettled(
+    [1, 7, 1].map((partition) => producer.send('jobs', { partition, value: 'x' })),
+  )
+  expect(results).toMatchObject([
+    { value: { offset: 1 } },
+    { reason: { code: 'INVALID_ARGUMENT' } },
+    { value: { offset: 2 } },
+  ])
+})
+
+it('the offsets of a topic include a partition that was just added', async () => {
+  const { kafka, addPartition } = await start()
+  await addPartition()
+  expect(await kafka.admin().offsets.list('jobs', 'end')).toMatchObject([{ offset: 1 }, { offset: 1 }])
+})
+
+it.each([
+  ['without a group', {}],
+  ['in a classic group', { groupId: 'g', partitionAssignors: ['range'] }],
+] as const)('a consumer %s finds a new partition, although other metadata is refreshed often', async (_, options) => {
+  const { server, kafka, addPartition } = await start()
+  const values: string[] = []
+  const consumer = kafka.consumer({ ...options, topics: ['jobs'], autoOffsetReset: 'earliest' })
+  void consumer.run(({ value }) => void values.push(String(value)))
+  await expect.poll(() => values, POLL).toEqual(['old'])
+  await addPartition()
+  for (let step = 0; step < 4; step++) {
+    await kafka.engine.refresh(['other'])
+    await server.clock.advance(5000)
+  }
+  await expect.poll(() => values, POLL).toEqual(['old', 'new'])
+})
+
+it('a share consumer fetches a new partition as soon as it is assigned', async () => {
+  const stage = await start(FAST_HEARTBEATS)
+  await using kafka = new Kafka({ brokers: stage.server.brokers, logger: 'error', metadataMaxAgeMs: 3_600_000 })
+  const { values } = await startWorker({ ...stage, kafka })
+  await stage.addPartition()
+  await expect.poll(() => values, POLL).toEqual(['old', 'new'])
+})
+
+it('a share consumer fails when it may no longer read its topic', async () => {
+  const stage = await start({
+    ...FAST_HEARTBEATS,
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+  })
+  const { outcome } = await startWorker(stage)
+  await stage.admin.acls.create({ resource: 'topic', name: 'jobs', principal: 'User:*', operation: 'describe' })
+  expect(await outcome).toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED', topic: 'jobs' })
+})
+
+it('a consumer survives one CORRUPT_MESSAGE from the broker, and reports a persistent one', async () => {
+  const { server, kafka } = await start()
+  const values: string[] = []
+  server.faults.fail('Fetch', 'CORRUPT_MESSAGE')
+  const run = (): Promise<void> => {
+    const consumer = kafka.consumer({ topics: ['jobs'], autoOffsetReset: 'earliest' })
+    return consumer.run(({ value }) => {
+      values.push(String(value))
+      consumer.stop()
+    })
+  }
+  await run()
+  expect(values).toEqual(['old'])
+  server.faults.fail('Fetch', 'CORRUPT_MESSAGE', { times: Infinity })
+  await expect(run()).rejects.toThrow(/"jobs" partition 0 cannot be read at offset 0.*seek/)
+})

@@ -1,0 +1,40 @@
+import type { LogPosition } from '@ottla/base'
+import { ErrorCode, OffsetForLeaderEpochRequestType } from '@ottla/protocol'
+import { KafkaError } from '../errors.ts'
+import { leaderOf } from './destination.ts'
+import type { Engine } from './engine.ts'
+
+/** Before Apache Kafka 2.3, only brokers could send OffsetForLeaderEpoch. */
+const UNSUPPORTED: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'])
+
+/**
+ * Asks the leader whether the record before a stored position still exists, even if the log has since grown past it
+ * (KIP-320). `leaderEpoch` must be the epoch of the batch that ends at `offset`.
+ *
+ * @returns the offset at which the log diverges, or null if no truncation is detectable.
+ */
+export async function findTruncation(
+  engine: Engine,
+  topic: string,
+  { partition, offset, leaderEpoch = -1 }: Pick<LogPosition, 'partition' | 'offset' | 'leaderEpoch'>,
+  options: { readonly signal?: AbortSignal; readonly totalTimeoutMs?: number } = {},
+): Promise<number | null> {
+  if (leaderEpoch < 0) return null
+  const partitions = [{ partition, currentLeaderEpoch: -1, leaderEpoch, unknownTags: null }]
+  const request = OffsetForLeaderEpochRequestType.create({
+    replicaId: -1,
+    topics: [{ topic, partitions, unknownTags: null }],
+  })
+  try {
+    const response = await engine.call(OffsetForLeaderEpochRequestType, request, leaderOf(topic, partition), {
+      ...options,
+      errorOf: ({ topics }) => topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    })
+    const { endOffset, leaderEpoch: foundEpoch } = response.topics[0]!.partitions[0]!
+    if (endOffset < 0 || (endOffset >= offset && foundEpoch >= leaderEpoch)) return null
+    return Math.min(endOffset, offset - 1)
+  } catch (error) {
+    if (error instanceof KafkaError && UNSUPPORTED.has(error.code)) return null
+    throw error
+  }
+}
