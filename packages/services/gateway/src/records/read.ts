@@ -8,6 +8,7 @@ import { GatewayError } from '../errors.ts'
 const MAX_RECORDS = 10_000
 /** The estimated overhead per record. */
 const RECORD_OVERHEAD_BYTES = 200
+const LARGE_HEADERS_BYTES = 4096
 
 export interface ReadResult {
   readonly records: readonly ConsumerRecord[]
@@ -44,7 +45,11 @@ export async function readAt(
   const records: ConsumerRecord[] = []
   reader.position = offset
   reader.start(fetched)
-  await cpu.run(() => reader.read(records, MAX_RECORDS))
+  await cpu.run(() => {
+    reader.read(records, MAX_RECORDS)
+    // Records with very many headers are slow to measure, so their sizes are cached within the caller's quota.
+    for (const record of records) sizeOf(record)
+  })
   const { error } = reader
   if (error === null || reader.position > offset) return { records, next: reader.position, gap: null }
   if (!reader.exceedsLimit) throw new GatewayError(50_002, `Offset ${offset} of ${topic}-${partition}: ${error}`)
@@ -54,8 +59,7 @@ export async function readAt(
 
 /** Fetches fresh metadata, which includes new partitions. Rejects with KafkaError. */
 export async function fetchTopic(kafka: Kafka, name: string): Promise<TopicInfo> {
-  await kafka.engine.refresh([name])
-  return (await kafka.engine.topics([name]))[0]!
+  return (await kafka.engine.currentTopics([name]))[0]!
 }
 
 /** Uses cached metadata, unless it lacks the partition. Also rejects with GatewayError 40402. */
@@ -68,9 +72,19 @@ export async function requirePartition(kafka: Kafka, name: string, partition: nu
 
 /** Estimates the memory of a record, in bytes. */
 export function sizeOf({ key, value, headers }: ConsumerRecord): number {
-  let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  const headerBytes = largeHeaderSizes.get(headers) ?? sizeOfHeaders(headers)
+  return RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0) + headerBytes
+}
+
+const largeHeaderSizes = new WeakMap<ConsumerRecord['headers'], number>()
+
+function sizeOfHeaders(headers: ConsumerRecord['headers']): number {
+  let size = 0
   for (const name in headers) {
-    for (const one of [headers[name]].flat()) size += RECORD_OVERHEAD_BYTES + name.length + (one?.length ?? 0)
+    const value = headers[name] ?? null
+    const values = value === null || Buffer.isBuffer(value) ? [value] : value
+    for (const one of values) size += RECORD_OVERHEAD_BYTES + name.length + (one?.length ?? 0)
   }
+  if (size > LARGE_HEADERS_BYTES) largeHeaderSizes.set(headers, size)
   return size
 }
