@@ -114,6 +114,9 @@ const KEY_TOPIC_VARIANTS = [/^_dek_registry_keys_/, /^_ottla_person_keys_/]
 
 /** The application id, `sql-SINK-CHECKSUM`, ends at the last checksum, because a sink's name can contain one too. */
 const SQL_INTERNAL_TOPIC = /^(sql-.{1,249}-[\da-f]{8})-(?:.{1,249}-(?:changelog|repartition|topic)|topology-reports)$/
+const SQL_GROUP = /^sql-.{1,249}-[\da-f]{8}$/
+/** Streams appends its process id and the number of the thread. */
+const SQL_TRANSACTIONAL_ID = /^sql-.{1,249}-[\da-f]{8}-[\w-]{22}-\d{1,10}$/
 
 const CONTROL_ROWS: readonly PolicyRow[] = [
   { topics: [GROUP_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, REMOTE_LOG_METADATA_TOPIC], isControl: true },
@@ -198,6 +201,16 @@ function matches({ topics }: PolicyRow, name: string): boolean {
 /** The application id of the persistent query that owns an internal topic, or null for any other topic. */
 export function sqlApplicationOf(topic: string): string | null {
   return SQL_INTERNAL_TOPIC.exec(topic)?.[1] ?? null
+}
+
+/** True for the group of a persistent query. */
+export function isSqlGroup(groupId: string): boolean {
+  return SQL_GROUP.test(groupId)
+}
+
+/** True for the transactional ids of a persistent query. */
+export function isSqlTransactionalId(transactionalId: string): boolean {
+  return SQL_TRANSACTIONAL_ID.test(transactionalId)
 }
 
 /** The control topics and groups with custom names. Those with default names are always included. */

@@ -6,6 +6,8 @@ import {
   type ControlResources,
   isControlGroup,
   isControlTopic,
+  isSqlGroup,
+  isSqlTransactionalId,
   SQL_PREFIX,
   sqlApplicationOf,
   topicPolicy,
@@ -22,6 +24,7 @@ export function requiresLiteralAcl(
   name: string,
 ): boolean {
   if (operation === AclOperation.DESCRIBE || operation === AclOperation.DESCRIBE_CONFIGS) return false
+  if (belongsToSqlQuery(resourceType, name)) return true
   if (resourceType === ResourceType.GROUP) return isControlGroup(name, custom)
   if (resourceType !== ResourceType.TOPIC) return false
   if (custom.topics.has(name)) return true
@@ -29,13 +32,19 @@ export function requiresLiteralAcl(
 }
 
 /**
- * True if a matching ACL counts as literal. The names of SQL's internal topics are generated, so a prefix inside their
- * namespace counts too.
+ * True if a matching ACL counts as literal. The names of a SQL query's resources are generated, so a prefix inside
+ * their namespace counts too.
  */
 export function isExplicitAcl(
-  acl: { readonly patternType: number; readonly resourceName: string },
+  acl: { readonly resourceType: number; readonly patternType: number; readonly resourceName: string },
   name: string,
 ): boolean {
   if (acl.patternType !== PatternType.PREFIXED) return acl.resourceName !== WILDCARD
-  return acl.resourceName.startsWith(SQL_PREFIX) && sqlApplicationOf(name) !== null
+  return acl.resourceName.startsWith(SQL_PREFIX) && belongsToSqlQuery(acl.resourceType, name)
+}
+
+function belongsToSqlQuery(resourceType: number, name: string): boolean {
+  if (resourceType === ResourceType.GROUP) return isSqlGroup(name)
+  if (resourceType === ResourceType.TRANSACTIONAL_ID) return isSqlTransactionalId(name)
+  return resourceType === ResourceType.TOPIC && sqlApplicationOf(name) !== null
 }

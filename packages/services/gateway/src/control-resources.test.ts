@@ -23,6 +23,7 @@ it.each([
     ['POST /tokens', { write: [topic] }],
     ['POST /share-groups/q/receive', { topic }],
     [`POST /share-groups/${group}/receive`, { topic: 'a' }],
+    ['POST /consumers/sql-SALES-0123abcd', {}],
     ['POST /consumers/connect%2Dcluster', {}],
     [`POST ${consumer}/subscription`, { topics: [topic] }],
     [`POST ${consumer}/assignments`, { partitions: [{ topic, partition: 0 }] }],

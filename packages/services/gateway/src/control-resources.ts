@@ -2,7 +2,7 @@
  * Whoever writes a control topic or joins a service's group controls that service. The gateway is exposed to pages and
  * devices, also on clusters without ACLs, so it serves neither to anyone. Both functions throw GatewayError 403.
  */
-import { type ControlResources, isControlGroup, isControlTopic } from '@ottla/base/system-topics'
+import { type ControlResources, isControlGroup, isControlTopic, isSqlGroup } from '@ottla/base/system-topics'
 import { GatewayError } from './errors.ts'
 
 export function requireUserTopic(name: string, control: ControlResources): string {
@@ -11,6 +11,6 @@ export function requireUserTopic(name: string, control: ControlResources): strin
 }
 
 export function requireUserGroup(groupId: string, control: ControlResources): void {
-  if (isControlGroup(groupId, control))
+  if (isControlGroup(groupId, control) || isSqlGroup(groupId))
     throw new GatewayError(40_301, `The group ${groupId} belongs to a service. Use another`)
 }

@@ -3,7 +3,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { Kafka } from '@ottla/client'
+import { Kafka, type KafkaError } from '@ottla/client'
 import { rightsOfTopics } from '@ottla/client/internal'
 import { startSql } from '@ottla/host/services'
 import { openForTest, startCluster } from '@ottla/host/test-support'
@@ -79,6 +79,32 @@ it('opens internal topics to the prefix sql-, but not to wider patterns', async 
   expect(await access(['sql-export-20240101-eu'])).toEqual([true])
   await acls.create({ ...allTopics('bob'), name: 'sql-', pattern: 'prefixed' })
   await expect.poll(() => access(internal), SOON).toEqual([true])
+})
+
+it('opens the group and transactional ids of a query to the prefix sql-, but not to a wildcard', async () => {
+  const { sql, kafka, cluster } = await setUp({ config: SECURED })
+  const { acls, groups, transactions } = kafka.admin()
+  const wildcards = (['group', 'transactional-id'] as const).map((resource) => ({ ...allTopics('bob'), resource }))
+  await acls.create(wildcards)
+  await sql.execute(ORDERS + SALES + inserts('EU'))
+  await sql.caughtUp()
+  const { groupId } = (await groups.list()).find((group) => group.groupId.startsWith('sql-'))!
+  const { transactionalId } = (await transactions.list()).find((one) => one.transactionalId.startsWith(groupId))!
+  await using bob = new Kafka({
+    brokers: cluster.brokers,
+    sasl: { mechanism: 'plain', username: 'bob', password: 'secret' },
+  })
+  const attempt = async (group: string, id: string): Promise<boolean[]> => {
+    const results = await Promise.allSettled([
+      bob.admin().groups.delete([group]),
+      bob.producer({ transactionalId: id }).beginTransaction(),
+    ])
+    return results.map((one) => one.status === 'fulfilled' || !/AUTHORIZATION/.test((one.reason as KafkaError).code))
+  }
+  expect(await attempt(groupId, transactionalId)).toEqual([false, false])
+  expect(await attempt('sql-export', 'sql-export-20240101-1')).toEqual([true, true])
+  await acls.create(wildcards.map((acl) => ({ ...acl, name: 'sql-', pattern: 'prefixed' as const })))
+  await expect.poll(() => attempt(groupId, transactionalId), SOON).toEqual([true, true])
 })
 
 it('deletes only the internal topics of a terminated query, although other names share their prefix', async () => {

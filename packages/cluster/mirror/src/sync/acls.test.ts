@@ -57,6 +57,15 @@ it.each<[Acl, Acl[]]>([
   expect(await run(new AclSync([]), [source], ['billing', '*', '', 'schema-registry'])).toEqual(expected)
 })
 
+it('copies the grants of the prefix sql- to the state of queries, but not wider ones', async () => {
+  const group = 'sql-SALES-0123abcd'
+  const topic = `${group}-results-changelog`
+  const grantsOf = (prefix: string): Acl[] => [acl(prefix, PREFIXED), acl(prefix, { ...PREFIXED, ...GROUP })]
+  const { run } = target([topic])
+  expect.soft(await run(new AclSync([]), grantsOf('s'), [group])).toEqual([])
+  expect(await run(new AclSync([]), grantsOf('sql-'), [group])).toEqual([acl(topic), acl(group, GROUP)])
+})
+
 it('revokes only what it has copied, also after a restart', async () => {
   const { run } = target(['a', 'b', 'c'], [acl('a')])
   const sync = new AclSync([])

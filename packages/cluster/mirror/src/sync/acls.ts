@@ -9,6 +9,7 @@ import {
   AclIndex,
   AclOperation,
   type ControlResources,
+  isExplicitAcl,
   ResourceType,
   requiresLiteralAcl,
   WILDCARD,
@@ -116,7 +117,7 @@ function narrow(
   const add = (resourceType: number, name: string): void => {
     const isControl = control !== null && requiresLiteralAcl(control, AclOperation.ALL, resourceType, name)
     for (const { acl } of index.of(resourceType, name)) {
-      const isPattern = acl.pattern === 'prefixed' || acl.name === WILDCARD
+      const isPattern = !isExplicitAcl(bindingOf(acl), name)
       // Narrowing must not turn a pattern into the literal grant that opens a control resource.
       if (!(isControl && isPattern && isGrant(acl))) narrowed.push({ ...acl, name, pattern: 'literal' })
     }
