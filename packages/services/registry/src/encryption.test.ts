@@ -391,6 +391,15 @@ describe('per-person keys', () => {
     expect(await read(connect(), 'squatted', person, bytes)).toEqual({ ...value, email: null })
   })
 
+  it('name a replaced data key as the reason why a field cannot be decrypted', async () => {
+    await declare('replaced', person, rules(rule))
+    const bytes = await write(connect(), 'replaced', person, ADA)
+    for (const query of ['', '?permanent=true'])
+      await client.call('DELETE', `/dek-registry/v1/keks/main/deks/replaced-value${query}`)
+    await write(connect(), 'replaced', person, ADA)
+    await expect(read(connect(), 'replaced', person, bytes)).rejects.toThrow('recover the original from a backup')
+  })
+
   it('from earlier builds, which the DEK wraps directly, stay usable', async () => {
     const key = Buffer.alloc(32, 7)
     const raw = record(tagged('bytes'))

@@ -132,7 +132,15 @@ function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, l
   if (settings.personField !== undefined) {
     if (bytes.length < KEY_ID_END || bytes[0] !== MAGIC_KEY_ID) throwInvalidCiphertext()
     const found = keys.byId(settings, subject, bytes.subarray(1, KEY_ID_END))
-    return found && (decrypt(found.key, bytes.subarray(KEY_ID_END)) ?? throwInvalidCiphertext())
+    if (found === null) return null
+    const plain = decrypt(found.key, bytes.subarray(KEY_ID_END))
+    // Any producer can cause this with false material, so it stays the fault of one record.
+    if (plain === null && found.isOpaque === true)
+      throw new SchemaError(
+        'ENCRYPTION_FAILED',
+        `the person key of ${location} was not wrapped with the data key of ${subject}. If that data key was replaced, recover the original from a backup, or give up the old fields with: ottla erase ID --keys-only`,
+      )
+    return plain ?? throwInvalidCiphertext()
   }
   if (settings.expiryDays === 0)
     return decrypt(keys.forReading(settings, subject, 1).key, bytes) ?? throwInvalidCiphertext()

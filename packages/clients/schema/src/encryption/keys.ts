@@ -55,6 +55,8 @@ export interface Dek {
 export interface PersonKey {
   readonly id: Buffer
   readonly key: Buffer
+  /** True if the subject's DEK does not unwrap the registered material. */
+  readonly isOpaque?: boolean
 }
 
 const encodeSegment = encodeURIComponent
@@ -267,5 +269,9 @@ function unwrapPersonKey({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: 
   if (unboundKey?.length === PERSON_KEY_BYTES) return { id, key: unboundKey }
   // Any producer can register material, and the registry cannot check it. Refusing it would block the person's writes.
   // This key is as secret as the DEK, and is erased with the material.
-  return { id, key: deriveKey(Buffer.concat([dek.key, wrapped]), id, 'ottla person key from opaque material') }
+  return {
+    id,
+    key: deriveKey(Buffer.concat([dek.key, wrapped]), id, 'ottla person key from opaque material'),
+    isOpaque: true,
+  }
 }
