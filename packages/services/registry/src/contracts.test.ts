@@ -86,7 +86,7 @@ it.each([
   [{ expr: 'message.age >' }, 'is not valid CEL'],
   [{ expr: 'message.age' }, 'not a boolean'],
   [{ onSuccess: 'ERROR' }, 'its onSuccess is ERROR'],
-  [{ when: 'never' }, 'is not valid at "when"'],
+  [{ name: 'timed', when: 'never' }, 'is not valid at "when"'],
 ])('refuses a record for the rule %j', async (more, reason) => {
   const name = `wrong-${Buffer.from(reason).toString('hex')}`
   await declare(name, person, { ruleSet: { domainRules: [condition('true', more)] } })

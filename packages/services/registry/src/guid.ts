@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { sortedJson } from '@ottla/schema'
 import type { Content, Metadata, Rule, RuleSet } from './entities.ts'
 
 /** The MD5 of a schema's content as a UUID. Every registry computes the same for the same content. */
@@ -30,23 +31,39 @@ export function guidOf({ schema, references, metadata, ruleSet }: Content): stri
   return hash.digest('hex').replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5')
 }
 
-/** The GUID joins its inputs without separators, so a property, for example, can pose as a tag. This text does not. */
-export function canonicalContent({ schema, references, metadata, ruleSet }: Content): string {
+/**
+ * Equal for contents that clients treat alike. The GUID is not enough: it omits the schema type and malformed values,
+ * and joins its inputs without separators, so that a property, for example, can pose as a tag.
+ */
+export function canonicalContent({ schemaType, schema, references, metadata, ruleSet }: Content): string {
   const { tags = {}, properties = {}, sensitive = [] }: Metadata = metadata ?? {}
-  const { migrationRules = [], domainRules = [], encodingRules = [] }: RuleSet = ruleSet ?? {}
-  const partsOf = (rule: Rule): unknown[] => {
-    const parts: unknown[] = [rule['disabled'] === true, Object.keys(rule['params'] ?? {}).length]
-    addRule(rule, (value) => void parts.push(value === '' ? null : value))
-    return parts
-  }
+  const { migrationRules = [], domainRules = [], encodingRules = [], enableAt }: RuleSet = ruleSet ?? {}
   return JSON.stringify([
+    schemaType,
+    enableAt,
     schema,
     references.map(({ name, subject, version }) => [name, subject, version]),
     sorted(tags).map(([pattern, names]) => [pattern, names.toSorted()]),
     sorted(properties),
     sensitive.toSorted(),
-    [migrationRules, domainRules, encodingRules].map((rules) => rules.map(partsOf)),
+    [migrationRules, domainRules, encodingRules].map((rules) => rules.map(canonicalRule)),
   ])
+}
+
+const RULE_DEFAULTS = { doc: '', tags: [], params: {}, expr: '', onSuccess: '', onFailure: '', disabled: false }
+
+function canonicalRule(rule: Rule): string {
+  const given = Object.entries(rule).filter(([name, value]) => value !== null || !isOptionalProperty(name))
+  const tags: unknown = rule['tags']
+  return sortedJson({
+    ...RULE_DEFAULTS,
+    ...Object.fromEntries(given),
+    ...(Array.isArray(tags) && { tags: (tags as string[]).toSorted() }),
+  })
+}
+
+function isOptionalProperty(name: string): boolean {
+  return name === 'kind' || name === 'mode' || Object.hasOwn(RULE_DEFAULTS, name)
 }
 
 const PRESENT = Buffer.from([1])

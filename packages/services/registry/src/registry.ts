@@ -32,6 +32,9 @@ export interface Log {
   append(records: readonly SchemaRecord[]): Promise<void>
 }
 
+/** Masking reads at most 1,000 versions of a subject. A producer must not exhaust them, or SQL queries would stop. */
+const MAX_PRODUCER_VERSIONS = 900
+
 type Contract = Pick<Content, 'metadata' | 'ruleSet'>
 
 const MAX_SCHEMA_LENGTH = 900_000
@@ -291,6 +294,8 @@ export class Registry {
     const replaced = this.#state.subjects.get(subject)?.get(request.version ?? 0)
     if (replaced !== undefined && this.catalog.referencing(replaced, { deleted: true }).length > 0)
       return 'replace a version that other schemas refer to'
+    if (permission === 'producer' && this.catalog.versions(subject).length >= MAX_PRODUCER_VERSIONS)
+      return `register more than ${MAX_PRODUCER_VERSIONS} versions`
     // A new reference could give its owner a say in this subject's tags, and stops readers that may not fetch it.
     const accepted = new Set(
       this.catalog.versions(subject).flatMap(({ references }) => references.map((one) => one.subject)),

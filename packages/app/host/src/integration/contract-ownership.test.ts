@@ -426,3 +426,49 @@ it('a contract never gets the id of a different one with the same GUID', async (
   const id = await register('eve', { ...ORDER, ...rules({ ...FORWARD, disabled: false, tags: [] }) }, 'scratch-value')
   expect(await register('admin', { ...ORDER, ...rules(FORWARD) }), 'another spelling').toBe(id)
 })
+
+it.each<[string, object]>([
+  ['an unknown rule property', rules({ ...HIDE, unknown: 1 })],
+  ['an empty mode', rules({ ...HIDE, mode: '' })],
+  ['a malformed flag', rules({ ...HIDE, disabled: 'no' })],
+  ['a malformed enableAt', { ruleSet: { domainRules: [HIDE], enableAt: 1 } }],
+  ['another schema type', { schemaType: 'JSON' }],
+])('a contract never gets the id of a lookalike with %s', async (_, difference) => {
+  const { register } = await start()
+  const contract = { schema: '{"type":"string","logicalType":"uuid"}', ...rules(HIDE) }
+  await register('eve', { ...contract, ...difference }, 'scratch-value')
+  await expect(register('admin', contract)).rejects.toThrow('same GUID')
+})
+
+it('a later tag masks a copy if only one subject has its schema', async () => {
+  const { register, registry, allow } = await start()
+  await allow('alice', 'payouts', 'read')
+  const { id, guid } = await registry('alice').register('orders-value', 'AVRO', ORDER.schema, true)
+  await register('admin', { ...ORDER, ...tagged('email') })
+  for (const user of ['admin', 'alice']) {
+    for (const schema of [{ id }, { guid: guid! }]) {
+      const mask = await new Masks(registry(user), () => 0).of({ topics: ['payouts'], part: 'value', schema })
+      expect(mask.fields, user).toEqual(['Order.email'])
+    }
+  }
+  await register('eve', ORDER, 'scratch-value')
+  expect(await statusOf(registry('alice').call('GET', `/schemas/ids/${id}/subjects`))).toBe(403)
+})
+
+it('a flood of versions neither blocks masking nor hides a later tag', { tags: 'long' }, async () => {
+  const { register, registry } = await start()
+  const id = await register('alice', ORDER)
+  let nowMs = 0
+  const masks = new Masks(registry('admin'), () => nowMs)
+  const mask = () => masks.of({ topics: ['orders'], part: 'value', schema: { id } })
+  expect((await mask()).isNeeded).toBe(false)
+  const add = (user: string, n: number) => statusOf(register(user, record('id', 'email', `f${n}`)))
+  let count = 1
+  while (count < 1000 && (await add('eve', count)) === 200) count++
+  expect.soft(count).toBe(900)
+  expect(await register('eve', ORDER), 'an existing version').toBe(id)
+  while (count < 1000) await add('admin', count++)
+  await register('admin', { ...ORDER, ...tagged('email') })
+  nowMs += 60_000
+  expect((await mask()).isNeeded).toBe(true)
+})

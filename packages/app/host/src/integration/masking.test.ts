@@ -122,9 +122,9 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
     expect(whole).not.toContain('ada@')
   }
 
-  // A copy that names no origin has only the tags of its own version. Otherwise any topic's owner could mask it.
+  // Only one subject has this schema, so a copy gets its later tags.
   await producer.send('plain', { value: framed(2, ADA) })
-  expect(await exported('plain/export')).toEqual([ADA, ADA])
+  expect(await exported('plain/export?start=oldest')).toEqual([ADA, SHOWN])
 
   const headers = { '__dlq.errors.topic': 'json', '__dlq.errors.message': `cannot write to ${EMAIL}` }
   await producer.send('json.dlq', { value: ADA, headers })

@@ -114,7 +114,7 @@ it('S63: the permissions of a topic apply to its subjects, and to no others', as
     expect(await send(ALICE, `GET ${path}`), path).toBe(200)
   }
   const foreign = ['/subjects', '/schemas', '/subjects/payments-value/versions/1', '/schemas/ids/1', '/schemas/ids/9']
-  for (const path of [...foreign, '/schemas/ids/2/subjects', '/apis/registry/v3/ids/globalIds/1']) {
+  for (const path of [...foreign, '/schemas/ids/1/subjects', '/apis/registry/v3/ids/globalIds/1']) {
     expect(await send(ALICE, `GET ${path}`), path).toBe(403)
   }
   expect(await send(ALICE, 'POST /subjects/payments-value/versions', PLAIN)).toBe(403)

@@ -66,7 +66,7 @@ it('does not share a cached mask between writer schemas', async () => {
 it('applies the tags of other subjects that contain the writer schema', async () => {
   const { responses, register, show } = setUp()
   register('people', [PLAIN_ID, TAGGED_ID])
-  responses.set(`/schemas/ids/${PLAIN_ID}/subjects`, ['people'])
+  responses.set(`/schemas/ids/${PLAIN_ID}/subjects?deleted=true`, ['people'])
   expect(await show({ schema: { id: PLAIN_ID } })).toEqual(REDACTED)
 })
 

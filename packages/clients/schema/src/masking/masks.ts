@@ -64,7 +64,7 @@ export class Masks {
   }
 
   /**
-   * The tags of all versions of the topics' subjects, and of the shared subjects with the writer schema. Does not
+   * The tags of all versions of the topics' subjects, and of the subjects that own the writer schema. Does not
    * reject. If the registry fails, the last result stays. Without one, the mask hides everything. The exception is a
    * record without a schema, as long as each request has failed immediately: the cluster may have no registry.
    */
@@ -96,7 +96,9 @@ export class Masks {
       } catch (error) {
         entry.isUnresponsive = this.#now() - startedAt >= UNRESPONSIVE_AFTER_MS
         const isOptional = source.schema === null && !this.#hasResponded && !entry.isUnresponsive
-        if (entry.mask === null || entry.mask === EMPTY_MASK)
+        // Unlike a failed request, an unusable version does not go away, so the last result would miss all later tags.
+        const isUnusable = !(error instanceof SchemaError) || error.code !== 'REGISTRY_FAILED'
+        if (entry.mask === null || entry.mask === EMPTY_MASK || isUnusable)
           entry.mask = isOptional
             ? EMPTY_MASK
             : new Mask([], [], (error as Error).message, readFailureCause(error) === 'outage')
@@ -111,7 +113,7 @@ export class Masks {
   async #versionsFor({ topics, part, schema }: MaskSource): Promise<Record<'own' | 'referred', KnownSchema[]>> {
     const names = new Set(topics.map((topic) => `${topic}-${part}`))
     const own = schema === null ? [] : [await this.#client.schema(schema)]
-    if (schema !== null) for (const subject of await this.#sharedSubjectsOf(schema)) names.add(subject)
+    if (schema !== null) for (const subject of await this.#subjectsOf(schema)) names.add(subject)
     const ownCount = names.size
     const referred: KnownSchema[] = []
     const follow = (versions: readonly KnownSchema[]): void => {
@@ -130,14 +132,18 @@ export class Masks {
   }
 
   /**
-   * The subjects with this schema that belong to the registry's owner. Those of other topics never count, because any
-   * topic's owner can register the schema and tag a later version. Only users who may read all subjects get this list.
+   * The subjects with this schema that belong to the registry's owner, or else its only subject, from which the record
+   * must originate. Among several topics none counts, because any topic's owner can register the schema and tag a later
+   * version. Only users who may read all subjects get a list with more than one.
    */
-  async #sharedSubjectsOf(schema: SchemaName): Promise<string[]> {
+  async #subjectsOf(schema: SchemaName): Promise<string[]> {
     const ids =
       'id' in schema ? [schema] : await this.#list<{ readonly id: number }>(`/schemas/guids/${schema.guid}/ids`, 403)
-    const lists = await Promise.all(ids.map(({ id }) => this.#list<string>(`/schemas/ids/${id}/subjects`, 403)))
-    return lists.flat().filter((subject) => !isTopicSubject(subject))
+    const lists = await Promise.all(
+      ids.map(({ id }) => this.#list<string>(`/schemas/ids/${id}/subjects?deleted=true`, 403)),
+    )
+    const subjects = lists.flat()
+    return subjects.length === 1 ? subjects : subjects.filter((subject) => !isTopicSubject(subject))
   }
 
   async #versionsOf(subject: string): Promise<readonly KnownSchema[]> {

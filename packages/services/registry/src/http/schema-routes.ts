@@ -58,6 +58,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/schemas/ids/:id/subjects',
+    subjects: (call) => soleSubject(versionsOf(call)),
     run: (call) => page(call, [...new Set(usesOf(call).map(({ subject }) => subject))]),
   },
   {
@@ -73,10 +74,7 @@ export const schemaRoutes: readonly Route[] = [
     method: 'GET',
     path: '/schemas/guids/:guid',
     needsCatchUp: (call) => idsOf(call).length === 0,
-    subjects: (call) =>
-      idsOf(call)
-        .flatMap(({ context, id }) => call.registry.catalog.state.contexts.get(context)!.byId.get(id)!)
-        .map(({ subject }) => subject),
+    subjects: (call) => versionsOfGuid(call).map(({ subject }) => subject),
     run: (call) => {
       const [first] = idsOf(call)
       const { catalog } = call.registry
@@ -85,8 +83,23 @@ export const schemaRoutes: readonly Route[] = [
       return { ...schemaResponse(call, found), guid: found.guid }
     },
   },
-  { method: 'GET', path: '/schemas/guids/:guid/ids', run: (call) => idsOf(call) },
+  {
+    method: 'GET',
+    path: '/schemas/guids/:guid/ids',
+    subjects: (call) => soleSubject(versionsOfGuid(call)),
+    run: (call) => idsOf(call),
+  },
 ]
+
+/** The readers of a topic may learn that a schema belongs to it alone, but not which other subjects have it. */
+function soleSubject(versions: readonly Version[]): string[] {
+  const subjects = new Set(versions.map(({ subject }) => subject))
+  return subjects.size === 1 ? [...subjects] : []
+}
+
+function versionsOfGuid(call: Call): Version[] {
+  return idsOf(call).flatMap(({ context, id }) => call.registry.catalog.state.contexts.get(context)!.byId.get(id)!)
+}
 
 function idsOf({ registry, path }: Call): { context: string; id: number }[] {
   return [...registry.catalog.state.contexts].flatMap(([context, { byId, idsByGuid }]) => {
