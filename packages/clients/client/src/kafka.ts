@@ -14,6 +14,7 @@ import { Producer } from './producer/producer.ts'
 import { type RegistryOptions, registryConnection } from './registry.ts'
 import { checkSaslOptions, TLS_OPTIONS } from './security-options.ts'
 import { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
+import { sampleTopic } from './store/sample-topic.ts'
 import type { ClientWorld } from './world.ts'
 
 export interface KafkaOptions extends ConnectionOptions {
@@ -63,7 +64,14 @@ export class Kafka {
     const schemas =
       registry === undefined
         ? {}
-        : { registry: { ...registryConnection(registry, tls), sendDeadLetter, clock: clientWorld.clock } }
+        : {
+            registry: {
+              ...registryConnection(registry, tls),
+              sendDeadLetter,
+              sampleTopic: (topic: string) => sampleTopic(this.engine, topic),
+              clock: clientWorld.clock,
+            },
+          }
     // A client derived from another one shares its network, and so inherits `isPlaintext` instead of receiving `tls`.
     this.engine = new Engine({ isPlaintext: tls === false, ...engineOptions, ...authenticate, ...schemas }, clientWorld)
   }

@@ -47,6 +47,12 @@ export interface EncryptionObserver {
   decrypted(location: { readonly topic: string; readonly part: 'key' | 'value' }, fields: EncryptedFields): void
 }
 
+interface SampledRecord {
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers: Readonly<Record<string, unknown>>
+}
+
 /** Schemas and ids are cached per connection. */
 export interface RegistryConnection {
   /** The URL without credentials, for error messages. */
@@ -61,6 +67,8 @@ export interface RegistryConnection {
   readonly clock?: Pick<Clock, 'now' | 'monotonic'> | undefined
   /** Resolves when the record is stored. */
   readonly sendDeadLetter?: ((letter: RuleDeadLetter) => Promise<unknown>) | undefined
+  /** @internal Yields a few of a topic's records, which show whether this registry has the topic's schemas. */
+  readonly sampleTopic?: ((topic: string) => AsyncIterable<SampledRecord>) | undefined
   /** `body` is JSON. Rejects if there is no response. */
   request(method: string, path: string, body?: string): Promise<{ readonly status: number; readonly body: string }>
 }

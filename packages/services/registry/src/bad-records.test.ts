@@ -109,21 +109,46 @@ it('a registry without the subject or a wrong URL does not make records bad', as
   expect(await causeAt(served.url)).toBe('record')
 })
 
-it('a service skips an unknown schema only if the registry has a subject that the topic could use', async () => {
-  const { id } = await client.register('unrelated-value', 'AVRO', '"string"', true)
-  const decoder = new RecordDecoder(new RegistryClient(served.url), { monotonic: () => 0 })
-  const options = {
-    topic: 'events',
-    part: 'value',
-    read: decodeValue,
-    skipsBadRecords: true,
-    expectsSchema: true,
-  } as const
-  const decode = (schemaId: number) => decoder.decode(namedSchema(framed(schemaId, 'valid'), null)!, options)
-  await decode(id)
-  expect(await decode(999)).toMatchObject({ error: { retriable: true } })
-  await client.register('shop.Event', 'AVRO', '"string"', true)
-  expect(await decode(999)).toMatchObject({ error: { retriable: false } })
+it('a service skips an unknown schema only if the registry can decode other records of the topic', async () => {
+  const { id } = await client.register('shop.Event', 'AVRO', '"string"', true)
+  const { id: unrelatedId } = await client.register('shop.Count', 'AVRO', '"int"', true)
+  const kafka = connect()
+  await kafka.admin().topics.create({ name: 'events', partitions: 3 })
+  const producer = kafka.producer()
+  const decoder = new RecordDecoder(new RegistryClient(kafka.engine.options.registry!), { monotonic: () => 0 })
+  const options = { topic: 'events', part: 'value', read: decodeValue, expectsSchema: true } as const
+  const decode = () => decoder.decode(namedSchema(framed(999, 'valid'), null)!, options)
+  // A wrong registry has other schemas under some of the topic's ids.
+  for (let n = 0; n < 50; n++)
+    await producer.send('events', { partition: 2, value: framed(n % 2 === 0 ? 999 : unrelatedId, 'valid') })
+  expect(await decode()).toMatchObject({ error: { retriable: true } })
+  await producer.send('events', { partition: 2, value: framed(id, 'valid') })
+  skip(kafka, 60_000)
+  expect(await decode()).toMatchObject({ error: { retriable: false } })
+})
+
+it('a consumer with retries waits for the registry, and dead-letters only the forged record of a copy', async () => {
+  const kafka = connect()
+  const { topics, offsets } = kafka.admin()
+  await topics.create(['copy', 'copy.dlq'].map((name) => ({ name, partitions: 1 })))
+  for (const value of [framed(999, 'forged'), await write(connect(), 'original', person, ADA)])
+    await kafka.producer().send('copy', { value })
+  const log = vi.spyOn(kafka.engine.world.logger, 'log')
+  served.failures = Infinity
+  onTestFinished(() => void (served.failures = 0))
+  await using consumer = kafka.consumer({
+    groupId: 'copy',
+    topics: [topic('copy', { value: person })],
+    autoOffsetReset: 'earliest',
+    retry: { deadLetterTopic: 'copy.dlq' },
+  })
+  const delivered = new Promise((eachRecord) => void consumer.run({ eachRecord }))
+  const failures = () => log.mock.calls.filter((call) => JSON.stringify(call).includes('(503)'))
+  await expect.poll(() => failures().length, { timeout: 20_000 }).toBeGreaterThan(1)
+  expect(await offsets.list('copy.dlq', 'end')).toMatchObject([{ offset: 0 }])
+  served.failures = 0
+  expect(await delivered).toMatchObject({ value: ADA, attempt: 1 })
+  expect(await offsets.list('copy.dlq', 'end')).toMatchObject([{ offset: 1 }])
 })
 
 it.each([

@@ -163,6 +163,30 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     expect((await queriesOf(sql))[0]!.problems).toHaveLength(4)
   })
 
+  it('a persistent query skips an unknown schema in a topic without a subject', async () => {
+    const { sql, kafka, registry } = await withBob([])
+    const schema = JSON.stringify({ type: 'record', name: 'P', fields: [{ name: 'text', type: 'string' }] })
+    const { id } = await registry.register('scratch-value', 'AVRO', schema, true)
+    await sql.execute(declare('pay', 'payments').replace('json', 'avro'))
+    await sql.execute("create stream copy with (value_format = 'json') as select * from pay")
+    await kafka.producer().send('payments', { key: 'k', value: Buffer.of(0, 0, 0, 0, 250, 2, 97) })
+    await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('wrong registry')
+    await kafka.producer().send('payments', { key: 'k', value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
+    await expect.poll(() => rowsOf(sql, 'select * from copy'), SOON).toEqual([{ TEXT: 'a' }])
+  })
+
+  it('a windowed source skips a record that names the tagged key of another topic', async () => {
+    const { sql, kafka, registry } = await withBob([])
+    const fields = [{ name: 'text', type: 'string', 'confluent:tags': ['PII'] }]
+    await registry.register('scratch-key', 'AVRO', JSON.stringify({ type: 'record', name: 'P', fields }), true)
+    await sql.execute(`create stream pay (id string key, text string) with
+      (kafka_topic = 'payments', value_format = 'json', window_type = 'tumbling', window_size = '1 second')`)
+    const record = { key: Buffer.concat([Buffer.from('k'), Buffer.alloc(8)]), value: '{"text":"a"}' }
+    await kafka.producer().send('payments', { ...record, headers: { '__connect.errors.topic': 'scratch' } })
+    await kafka.producer().send('payments', record)
+    expect(await rowsOf(sql, 'select text from pay')).toEqual([{ TEXT: 'a' }])
+  })
+
   it('a source with a schema format stops instead of skipping all of its records', async () => {
     const { sql, kafka, cluster } = await withBob([])
     const declareAvro = (name: string, on: string): string => declare(name, on).replace('json', 'avro')

@@ -1,5 +1,5 @@
 /** One data contract in each part that reads or writes records with a schema. */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Ottla, output, removeScratch, run, runWith, scratchDir } from '@ottla/cli/test-support'
 import { Kafka } from '@ottla/client'
@@ -254,4 +254,23 @@ it('a mirror has the keys, and an erasure reaches it', async () => {
   await send('DELETE', `${at.registry}/person-keys/v1/persons/${personOf('ada')}`)
   expect(await consumed('mirrored')).toEqual({ ...ADA, email: null })
   await copyIs({ ...ADA, email: null })
+})
+
+it('a tolerant sink skips an unknown schema in a topic without a subject', async () => {
+  await declare('origin', ADULT)
+  await using kafka = new Kafka({ brokers: [at.kafka] })
+  await kafka.admin().topics.create({ name: 'replica', partitions: 1 })
+  for (const value of [Buffer.of(0, 0, 0, 9, 9, 0), await stored('origin')])
+    await kafka.producer().send('replica', { value })
+  const path = join(scratchDir(), 'replica.txt')
+  const config = {
+    'connector.class': 'FileStreamSink',
+    topics: 'replica',
+    file: path,
+    'errors.tolerance': 'all',
+    'value.converter': 'io.confluent.connect.avro.AvroConverter',
+    'value.converter.schema.registry.url': at.registry,
+  }
+  expect(await send('PUT', `${at.connect}/connectors/replica/config`, config)).not.toContain('error_code')
+  await vi.waitFor(() => expect(readFileSync(path, 'utf8')).toContain(SECRET), 20_000)
 })

@@ -3,6 +3,9 @@ import { KafkaError } from '../errors.ts'
 import type { Serde, Topic } from '../topic.ts'
 import type { ConsumerRecord } from './record.ts'
 
+/** The wait before a record is deserialized again after a registry or KMS outage. */
+export const OUTAGE_BACKOFF_MS = 1000
+
 /** Records with deserialized keys and values. */
 export interface Deserialized {
   /** The records before the first unreadable one. */

@@ -1,6 +1,7 @@
 import {
   type Clock,
   type CpuQuota,
+  type Logger,
   type LogIdentity,
   type RegistryConnection,
   readFailureCause,
@@ -14,7 +15,7 @@ import type { Topic } from '../topic.ts'
 import type { Spans } from '../tracing/spans.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { Batch } from './batch.ts'
-import { type Deserialized, deserialize } from './deserialize.ts'
+import { type Deserialized, deserialize, OUTAGE_BACKOFF_MS } from './deserialize.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryPolicy } from './retry.ts'
@@ -30,6 +31,7 @@ const YIELD_INTERVAL_MS = 1
 export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   readonly #clock: Clock
   readonly #metadata: Engine['metadata']
+  readonly #logger: Logger
   readonly #cpu: CpuQuota | null
   readonly #registry: RegistryConnection | undefined
   readonly #fetcher: Fetcher
@@ -55,6 +57,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.spans = spans
     this.#clock = engine.world.clock
     this.#metadata = engine.metadata
+    this.#logger = engine.world.logger
     this.#cpu = engine.cpu
     this.#registry = engine.options.registry
     this.#fetcher = fetcher
@@ -201,11 +204,18 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   async #handleUnreadable(partition: AssignedPartition, error: KafkaError): Promise<void> {
     const cause = readFailureCause(error.cause)
     if (this.retry === null || cause === 'setup') throw error
+    // An outage affects every record, so moving on would drain the topic into the dead letter topic.
+    if (cause === 'outage') {
+      const reason = this.spans.decrypted.redact(error.topic ?? partition.topic, error).message
+      this.#logger.log('warn', 'a record cannot be read yet; retrying', { topic: partition.topic, reason })
+      if (!this.#stopped) this.#postpone(partition, this.#clock.now() + OUTAGE_BACKOFF_MS)
+      return
+    }
     const { version } = partition
     const [unreadable, ...others] = partition.read(1)
     const span = this.spans.process(this.retry.original(unreadable!))
     span?.fail(error)
-    await this.retry.routeFailure(unreadable!, error, cause === 'outage', span)
+    await this.retry.routeFailure(unreadable!, error, false, span)
     if (partition.version !== version) return
     partition.requeue(others)
     partition.resolve(unreadable!.offset + 1, unreadable!.leaderEpoch, unreadable!.timestamp)

@@ -1,6 +1,6 @@
 import { backoffMs, readFailureCause, settledWithin, sleep } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
-import { deserialize } from '../consumer/deserialize.ts'
+import { deserialize, OUTAGE_BACKOFF_MS } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import { isNonRetriable } from '../consumer/retry.ts'
@@ -15,7 +15,6 @@ import { type ShareAssignment, ShareMember } from './share-member.ts'
 import { type AcquiredRecord, type SharePartition, ShareSession } from './share-session.ts'
 
 const METADATA_BACKOFF_MS = 50
-const OUTAGE_BACKOFF_MS = 1000
 
 export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = string> {
   readonly groupId: string

@@ -6,6 +6,7 @@ import { SchemaError } from '../format.ts'
 import { type Framed, framed, mismatch } from './decode.ts'
 import { mayBeLong, type SchemaPayload, schemaKey } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
+import type { ProbeTarget } from './topic-probe.ts'
 
 export type DecodeFailure =
   /** The registry has not provided the schema, or a key service has failed. */
@@ -23,12 +24,12 @@ export type DecodeResult<T> =
   | { readonly kind: 'plain'; readonly schemaExists: boolean }
   | DecodeFailure
 
-export interface DecodeOptions<T> extends Pick<RuleContext, 'topic' | 'part' | 'keepsCiphertext' | 'skipsRules'> {
+export interface DecodeOptions<T> extends ProbeTarget, Pick<RuleContext, 'keepsCiphertext' | 'skipsRules'> {
   /** Whether the bytes may be arbitrary binary data. Default: true for keys. Eight bytes may always be a long. */
   readonly mayBeBinary?: boolean
   /** If true, a cached miss never fails a record, because any writer can name an id just before it is registered. */
   readonly skipsBadRecords?: boolean
-  /** If true, an unknown schema counts as an outage unless the registry has a subject that the topic could use. */
+  /** If true, an unknown schema counts as an outage unless the registry is known to serve the topic. */
   readonly expectsSchema?: boolean
   /** Converts the data after the read rules have run, usually with `decodeValue`. */
   readonly read: (writer: Framed) => T
@@ -95,7 +96,7 @@ export class RecordDecoder {
   async #confirmMiss<T>(result: DecodeResult<T>, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
     if (result.kind !== 'lookup-failed' || options.expectsSchema !== true) return result
     const error = await this.#registry
-      .confirmMiss(result.error, subjectOf(options), true)
+      .confirmMiss(result.error, subjectOf(options), options)
       .catch((failure: unknown) => failure)
     return {
       ...result,

@@ -5,11 +5,11 @@ import { writeRuleNames } from '../contract/check.ts'
 import { Contracts } from '../contract/contracts.ts'
 import { hasInlineRules, hasTags } from '../contract/inline.ts'
 import type { Metadata, RuleSet } from '../contract/rule-set.ts'
-import { isTopicSubject } from '../contract/subjects.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import { sortedJson } from '../json-text.ts'
 import { type Registered, type SchemaName, schemaKey } from './frame.ts'
+import { type ProbeTarget, TopicProbe } from './topic-probe.ts'
 
 interface Reference {
   readonly name: string
@@ -56,13 +56,14 @@ export class RegistryClient {
     string,
     { readonly state: string; readonly versions: readonly IdentifiedVersion[] }
   >({ maxSize: MAX_CACHED_SUBJECTS })
-  #hasSharedSubjects = false
+  readonly #probe: TopicProbe
 
   /** A URL may contain a name and a password: `https://name:password@host`. `timeoutMs` limits a request to it. */
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
     const timeout = timeoutMs === undefined ? {} : { requestTimeoutMs: timeoutMs }
     this.#connection = typeof registry === 'string' ? connectRegistry({ url: registry, ...timeout }) : registry
     this.contracts = new Contracts(this, this.#connection)
+    this.#probe = new TopicProbe(this.#connection, (name) => this.schema(name))
   }
 
   /** Registers a schema idempotently. Without `autoRegister`, only looks it up. */
@@ -139,17 +140,13 @@ export class RegistryClient {
   }
 
   /**
-   * For readers that expect every record to have a schema. If the registry has no subject that the topic could use, a
-   * miss says nothing about the record, so the result is retriable. Returns any other `error` unchanged.
+   * For readers that expect every record to have a schema. If the registry neither has the subject nor decodes other
+   * records of the topic, a miss says nothing about the record, so the result is retriable. Returns any other `error`
+   * unchanged.
    */
-  async confirmMiss(error: unknown, subject: string, mayUseRecordNames = false): Promise<unknown> {
+  async confirmMiss(error: unknown, subject: string, target: ProbeTarget): Promise<unknown> {
     if (!(error instanceof SchemaError) || error.status !== 404) return error
-    if ((await this.#history(subject)).length > 0) return error
-    if (mayUseRecordNames && !this.#hasSharedSubjects) {
-      const subjects = await this.call<string[]>('GET', '/subjects?deleted=true').catch(nullOnStatus(403, 404))
-      this.#hasSharedSubjects = subjects?.some((one) => !isTopicSubject(one)) === true
-    }
-    if (mayUseRecordNames && this.#hasSharedSubjects) return error
+    if ((await this.#history(subject)).length > 0 || (await this.#probe.hasValidRecord(target))) return error
     const advice = `The registry has no subject ${subject}, so it may be the wrong registry. If it is right, register the topic's schemas under that subject`
     return new SchemaError('REGISTRY_FAILED', `${error.message}. ${advice}`, 404, true)
   }

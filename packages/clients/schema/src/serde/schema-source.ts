@@ -6,6 +6,7 @@ import { type WriterVersion, writerVersion } from '../contract/writer-version.ts
 import { SchemaError } from '../format.ts'
 import type { SchemaName } from './frame.ts'
 import { type KnownSchema, RegistryClient } from './registry-client.ts'
+import type { ProbeTarget } from './topic-probe.ts'
 
 export interface SchemaSource {
   /** null in memory, where schemas have no rules. */
@@ -17,7 +18,7 @@ export interface SchemaSource {
   /** The id with which a subject's records are written. With `register` false, the subject must have the schema. */
   idOf(subject: string, own: KnownSchema, register: boolean): WriterVersion | Promise<WriterVersion>
   /** The schema that a record of this subject names. */
-  schema(name: SchemaName, subject: string): KnownSchema | Promise<KnownSchema>
+  schema(name: SchemaName, subject: string, target: ProbeTarget): KnownSchema | Promise<KnownSchema>
   /** Caches the schemas of all versions of a subject. Returns undefined if that is done. */
   loadVersions(subject: string): Promise<void> | undefined
 }
@@ -84,11 +85,11 @@ class RegistrySource implements SchemaSource {
     return this.#ids.get(own)?.get(subject) ?? this.#register(subject, own, register)
   }
 
-  schema(name: SchemaName, subject: string): KnownSchema | Promise<KnownSchema> {
+  schema(name: SchemaName, subject: string, target: ProbeTarget): KnownSchema | Promise<KnownSchema> {
     return (
       this.#schemas.get(keyOf(name)) ??
       this.#load(name).catch(async (error: unknown) => {
-        throw await this.#client.confirmMiss(await this.#client.lookupFailure(error, name, subject), subject)
+        throw await this.#client.confirmMiss(await this.#client.lookupFailure(error, name, subject), subject, target)
       })
     )
   }

@@ -144,7 +144,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const payload = namedSchema(bytes, headers?.[headerName(part)])
       if (payload === null)
         throw new SchemaError('WRONG_FORMAT', `the ${part} has no schema id, so it was produced without a schema`)
-      return andThen(sourceFor(context).schema(payload.frame.schema, subjectOf(context)), (known) => {
+      return andThen(sourceFor(context).schema(payload.frame.schema, subjectOf(context), context), (known) => {
         if (known.schemaType === format.schemaType) return read(framed(payload, known), bind(context)) as T
         throw new SchemaError(
           'WRONG_FORMAT',
@@ -160,7 +160,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const frame = frameOf(bytes)
       if (frame === null) return undefined
       const source = sourceFor(context)
-      return andThen(source.schema(frame.schema, subjectOf(context)), (known) =>
+      return andThen(source.schema(frame.schema, subjectOf(context), context), (known) =>
         source.contracts?.prepare(known, 'READ'),
       ) as Promise<void> | undefined
     },

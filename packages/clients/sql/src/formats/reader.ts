@@ -72,9 +72,7 @@ async function readKey(
 ): Promise<Pick<Row, 'key' | 'window'>> {
   const [columns, size] = [keyColumns(source), windowSuffixBytes(source)]
   if (size > (bytes?.length ?? 0)) throw new BadRecord('the key has no window')
-  // Otherwise, declaring a window would expose the last bytes of a masked key.
-  if (size > 0 && (await reader.isMasked(source.topic, bytes, headers, 'key')))
-    throw new SqlError('the key has tagged fields, and its window is a part of it. To read it, add --unmask')
+  if (size > 0) await reader.checkWindowedKey(source.topic, bytes!, headers, source.key.format)
   const inner = columns.length === 0 ? null : (bytes?.subarray(0, bytes.length - size) ?? null)
   const values = inner && (await readColumns(source, 'key', columns, inner, headers, reader))
   const key = columns.map(({ name }) => values?.[name] ?? null)

@@ -1,10 +1,10 @@
 /** Decides for a statement whether classified fields are masked. */
-import { hasNoSchemas, unmaskRefusal } from '@ottla/client/internal'
+import { hasNoSchemas, sampleTopic, unmaskRefusal } from '@ottla/client/internal'
 import { Masks, RecordDecoder } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
 import type { Environment } from './environment.ts'
-import { RecordReader } from './records.ts'
+import { type ReaderOptions, RecordReader } from './records.ts'
 
 /** A running query checks the permission to unmask again after this time. */
 const UNMASK_LEASE_MS = 5000
@@ -15,13 +15,13 @@ export async function queryReader(
   topics: readonly string[],
   environment: Environment,
 ): Promise<RecordReader> {
-  const { onMask, unmask, registry } = environment
+  const { onMask, unmask } = environment
   const decoder = decoderFor(environment)
   // The process may hold KMS credentials that its user does not.
   if (unmask !== true)
     return new RecordReader(decoder, select, {
       keepsCiphertext: true,
-      registry,
+      ...lookupsFor(environment),
       masks: await masksFor(environment),
       onMask,
     })
@@ -34,7 +34,12 @@ export async function queryReader(
     expiresAtMs = nowMs + UNMASK_LEASE_MS
   }
   await authorize()
-  return new RecordReader(decoder, select, { keepsCiphertext: false, registry, masks: null, authorize })
+  return new RecordReader(decoder, select, {
+    keepsCiphertext: false,
+    ...lookupsFor(environment),
+    masks: null,
+    authorize,
+  })
 }
 
 /**
@@ -47,15 +52,19 @@ export async function copyReader(
   environment: Environment,
   checksPermission: boolean,
 ): Promise<RecordReader> {
-  const { unmask, registry } = environment
+  const { unmask } = environment
   if (unmask === true && checksPermission) await checkUnmask(topics, environment)
   const masks = unmask === true ? null : await masksFor(environment)
   return new RecordReader(decoderFor(environment), select, {
     keepsCiphertext: true,
     masks,
     refusesMasks: true,
-    registry,
+    ...lookupsFor(environment),
   })
+}
+
+function lookupsFor({ kafka, registry }: Environment): Pick<ReaderOptions, 'registry' | 'sampleTopic'> {
+  return { registry, sampleTopic: (topic) => sampleTopic(kafka.engine, topic) }
 }
 
 function decoderFor({ kafka, registry }: Environment): RecordDecoder {

@@ -1,4 +1,4 @@
-import { readFailureCause } from '@ottla/base'
+import { type RegistryConnection, readFailureCause } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
@@ -36,9 +36,10 @@ type KeyOrValue = 'key' | 'value'
 
 const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
 
-interface ReaderOptions {
+export interface ReaderOptions {
   /** Tells the topic's own schemas from those that only a record names. */
   readonly registry?: Pick<RegistryClient, 'isVersionOf' | 'idsOf'>
+  readonly sampleTopic?: RegistryConnection['sampleTopic']
   /** Fails instead of masking, because masks must not be written as data. */
   readonly refusesMasks?: boolean
   readonly keepsCiphertext?: boolean
@@ -99,6 +100,16 @@ export class RecordReader {
     return (await this.#maskOf(source, hasSchema ? payload : null)) !== null
   }
 
+  /** Rejects if the key is masked, because declaring a window would otherwise expose its last bytes. */
+  async checkWindowedKey(topic: string, bytes: Buffer, headers: RecordHeaders, format: Format): Promise<void> {
+    const { masks } = this.#options
+    if (masks === null || !(await this.isMasked(topic, bytes, headers, 'key'))) return
+    const payload = detectSchema(bytes, headers[headerName('key')])
+    const { isNeeded } = await this.#ownMask(masks, { topic, part: 'key', headers, format }, payload)
+    const message = 'the key has tagged fields, and its window is a part of it. To read it, add --unmask'
+    throw isNeeded ? new SqlError(message) : new BadRecord(message)
+  }
+
   /** Masks the dead-letter error headers of tagged records, because they can quote the record. */
   async maskedHeaders({ topic, key, value, headers }: RawRecord): Promise<RecordHeaders> {
     const all = Object.entries(headers)
@@ -156,10 +167,14 @@ export class RecordReader {
       return mask
     }
     if (mask.isOutage) throw new SqlError(refusal)
-    // Any writer can name a foreign schema or origin, so only the topic's own tags may stop a query.
-    const isOwn = payload !== null && (await this.#ownSchema(source, payload)) !== null
-    const ownMask = await masks.of({ topics: [topic], part, schema: isOwn ? payload.frame.schema : null })
+    const ownMask = await this.#ownMask(masks, source, payload)
     throw this.#refusalOf(topic, ownMask) === null ? new BadRecord(refusal) : new SqlError(refusal)
+  }
+
+  /** Any writer can name a foreign schema or origin, so only the topic's own tags may stop a query. */
+  async #ownMask(masks: Pick<Masks, 'of'>, source: PayloadContext, payload: SchemaPayload | null): Promise<Mask> {
+    const isOwn = payload !== null && (await this.#ownSchema(source, payload)) !== null
+    return await masks.of({ topics: [source.topic], part: source.part, schema: isOwn ? payload.frame.schema : null })
   }
 
   #refusalOf(topic: string, { isNeeded, problem }: Mask): string | null {
@@ -203,7 +218,7 @@ export class RecordReader {
   /** Returns undefined if the bytes only look as if they had a schema. */
   async #decode(source: PayloadContext, payload: SchemaPayload, mayBeBinary: boolean): Promise<Value | undefined> {
     const { topic, part } = source
-    const { keepsCiphertext = true, authorize } = this.#options
+    const { keepsCiphertext = true, authorize, sampleTopic } = this.#options
     await authorize?.()
     const result = await this.#decoder.decode(payload, {
       topic,
@@ -212,6 +227,7 @@ export class RecordReader {
       mayBeBinary,
       skipsBadRecords: source.format !== undefined,
       expectsSchema: usesSchemas(source.format),
+      sampleTopic,
       read,
     })
     if (result.kind === 'lookup-failed') throw this.#lookupFailure(result.error)

@@ -15,6 +15,8 @@ export interface Converter {
   readonly hasSecrets?: boolean
   /** Set by the task, for rules with the DLQ action. */
   sendDeadLetter?: RegistryConnection['sendDeadLetter']
+  /** @internal Set by a sink task. */
+  sampleTopic?: RegistryConnection['sampleTopic']
 }
 
 export interface ConverterType extends Plugin {

@@ -3,6 +3,7 @@
 import { backoffMs, Mutex, sleep } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type Consumer, type ConsumerRecord, KafkaError, type RecordBatch } from '@ottla/client'
+import { sampleTopic } from '@ottla/client/internal'
 import { type Props, readConfig } from '../config/read.ts'
 import type { SinkConnector, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
 import type { Data } from '../data/schema.ts'
@@ -69,6 +70,9 @@ class WorkerSinkTask {
     this.#transform = createChain(task.props, host.logger)
     this.#converters = createConverters({ ...defaults, ...task.props }, worker, workerProps)
     sendRuleDeadLetters(this.#converters, clients)
+    for (const converter of [this.#converters.key, this.#converters.value])
+      if ('sampleTopic' in converter)
+        converter.sampleTopic = (topic) => sampleTopic(clients.kafka('consumer').engine, topic)
     this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetterQueue.of(clients, this.#config, task.task, {
       ...this.#converters.classes,

@@ -54,6 +54,7 @@ type Write = (value: unknown) => Buffer | Promise<Buffer>
 export class RegistryConverter implements Converter {
   hasSecrets = false
   sendDeadLetter: Converter['sendDeadLetter'] = undefined
+  sampleTopic: Converter['sampleTopic'] = undefined
   readonly #format: Format
   readonly #config: RegistryConfig
   readonly #part: 'key' | 'value'
@@ -100,7 +101,7 @@ export class RegistryConverter implements Converter {
         const failure = usesTopicSubject(this.#config, this.#part)
           ? await client.lookupFailure(error, named.frame.schema, subject)
           : error
-        throw await client.confirmMiss(failure, subject, !usesTopicSubject(this.#config, this.#part))
+        throw await client.confirmMiss(failure, subject, { topic, part: this.#part, sampleTopic: this.sampleTopic })
       }),
     )
     this.#checkType(known)
