@@ -16,6 +16,9 @@ export class UncleanableError extends Error {
   override name = 'UncleanableError'
 }
 
+/** The bytes of this replica have changed on the disk, so another replica can repair it. */
+export class DamagedSegmentError extends UncleanableError {}
+
 export class BatchWindows {
   /** Whole batches from the beginning up to `length`. They are valid until the next call of `next`. */
   buffer: Buffer
@@ -104,6 +107,6 @@ export class BatchWindows {
   }
 
   #corruptionError(position: number, problem: string): UncleanableError {
-    return new UncleanableError(`${this.#fileName} is damaged at position ${position}: ${problem}`)
+    return new DamagedSegmentError(`${this.#fileName} is damaged at position ${position}: ${problem}`)
   }
 }

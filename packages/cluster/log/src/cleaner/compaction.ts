@@ -10,7 +10,7 @@ import { LOG_SUFFIX } from '../segment/format.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../types.ts'
 import { BatchFilter } from './batch-filter.ts'
-import { BatchWindows, UncleanableError } from './batch-windows.ts'
+import { BatchWindows, DamagedSegmentError, UncleanableError } from './batch-windows.ts'
 import type { Cleanable } from './cleanable.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
 import { CleanedTransactions } from './cleaned-transactions.ts'
@@ -91,6 +91,7 @@ export class Compaction {
       const isChanged =
         this.#isAborted() || sourceSegments.some((segment) => !segment.replaced && !log.segments.includes(segment))
       if (error instanceof CompactionAbortedError || isChanged) return null
+      if (error instanceof DamagedSegmentError) log.reportDamage(error.message)
       throw error
     }
   }

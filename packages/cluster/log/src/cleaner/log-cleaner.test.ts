@@ -80,16 +80,15 @@ describe('the log cleaner', () => {
     await here.world.clock.drive(here.manager.shutdown(1))
   })
 
-  it('marks a damaged log as uncleanable and compacts the others', async () => {
+  it('reports a damaged log for repair, marks it as uncleanable and compacts the others', async () => {
     const here = await stage()
-    await filled(here, 'damaged')
+    const damaged = await filled(here, 'damaged')
     const log = await filled(here, 'sound')
     here.world.sim.flipBit('/logs/damaged-0/00000000000000000000.log', 8 * 100)
     here.manager.start()
     await here.world.clock.runFor(60_000)
-    expect(here.complaints).toEqual([
-      'this partition cannot be compacted; the next attempt is after a restart: damaged',
-    ])
+    expect(damaged.damage).toMatch(/the checksum is wrong/)
+    expect(here.complaints).toContain('this partition cannot be compacted; the next attempt is after a restart: damaged')
     expect(await readValues(log)).toHaveLength(10)
     expect(checkpoint(here)).toBe('0\n1\nsound 0 400\n')
   })
