@@ -14,6 +14,7 @@ import {
   createRegisterControllerRecord,
   createUnregisterBrokerRecord,
   createUnregisterControllerRecord,
+  decodeRecoveryReport,
   ErrorCode,
   METADATA_VERSION_FEATURE,
   type MetadataRecord,
@@ -338,9 +339,14 @@ export class BrokerControl {
   /** A restarted broker loses its leaderships. After an unclean shutdown it may lack records, so it leaves the ELR. */
   #changesOfRestart(request: BrokerRegistrationRequest, existing: BrokerRegistration): MetadataRecord[] {
     const clean = !this.#state.isElrEnabled || existing.epoch === request.previousBrokerEpoch
-    return clean
-      ? this.#partitions.changesWithBrokers({ remove: [existing.id] })
-      : this.#partitions.changesWithBrokers({ unclean: existing.id, uncleanDirectories: request.logDirs })
+    if (clean) return this.#partitions.changesWithBrokers({ remove: [existing.id] })
+    const report = decodeRecoveryReport(request.unknownTags)
+    return this.#partitions.changesWithBrokers({
+      unclean: existing.id,
+      uncleanDirectories: request.logDirs,
+      unreadableReplicas: new Set(report?.unreadable),
+      ...(report?.flushedEpoch === existing.epoch && { suspectReplicas: new Set(report.suspect) }),
+    })
   }
 
   #nextState(

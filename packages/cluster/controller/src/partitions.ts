@@ -4,6 +4,7 @@ import {
   ConfigResourceType,
   changedPartition,
   DIRECTORY_INCOMPLETE,
+  DIRECTORY_LOST,
   DIRECTORY_MIGRATING,
   DIRECTORY_UNASSIGNED,
   directoryOf,
@@ -27,6 +28,10 @@ export interface BrokerChange {
   readonly unclean?: number
   /** The directories with which the `unclean` broker registers. */
   readonly uncleanDirectories?: readonly Uuid[]
+  /** The only replicas (`topic-partition`) of the `unclean` broker that may have lost records. Default: all. */
+  readonly suspectReplicas?: ReadonlySet<string>
+  /** The replicas that the `unclean` broker cannot open. */
+  readonly unreadableReplicas?: ReadonlySet<string>
 }
 
 interface PartitionEntry {
@@ -148,7 +153,7 @@ export class PartitionControl {
         {
           election: this.allowedElection(topic, partition),
           targetIsr: partition.isr.filter((broker) => !isLeaving(broker, brokers)),
-          uncleanShutdownReplicas: brokers.unclean === undefined ? [] : [brokers.unclean],
+          ...effectOfUncleanRestart(candidate, brokers),
         },
         brokers,
       )
@@ -170,6 +175,22 @@ export class PartitionControl {
   #dirsOf(broker: number, { unclean, uncleanDirectories }: BrokerChange): readonly Uuid[] {
     return (broker === unclean ? uncleanDirectories : undefined) ?? this.#state.brokers.get(broker)?.directories ?? []
   }
+}
+
+function effectOfUncleanRestart(
+  { topic, id, partition }: PartitionEntry,
+  { unclean, suspectReplicas, unreadableReplicas }: BrokerChange,
+): Pick<PartitionChangeRequest, 'uncleanShutdownReplicas' | 'targetDirectories'> {
+  if (unclean === undefined) return {}
+  const name = `${topic.name}-${id}`
+  if (suspectReplicas?.has(name) === false) return {}
+  // The broker will report an unreadable replica as lost. By then, that replica could have become the last known
+  // leader, for which the partition would wait forever.
+  const isLost =
+    unreadableReplicas?.has(name) === true &&
+    partition.replicas.length > 1 &&
+    directoryOf(partition, unclean) !== DIRECTORY_INCOMPLETE
+  return { uncleanShutdownReplicas: [unclean], targetDirectories: new Map(isLost ? [[unclean, DIRECTORY_LOST]] : []) }
 }
 
 /** The partition invariants: ISR and ELR are disjoint subsets of the replicas, and the leader is in the ISR. */

@@ -41,6 +41,7 @@ export {
 } from './message-type.ts'
 export * from './mirror-configs.ts'
 export * from './records/index.ts'
+export { decodeRecoveryReport, encodeRecoveryReport, type RecoveryReport } from './recovery-report.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'
 export { SECURITY_CONTEXT_TAG, type SecurityContext } from './security-context.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'

@@ -17,7 +17,9 @@ import {
   createBrokerRegistrationRequestFeature,
   createBrokerRegistrationRequestListener,
   ErrorCode,
+  encodeRecoveryReport,
   errorInfo,
+  type RecoveryReport,
   supportedFeatures,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
@@ -42,6 +44,8 @@ export interface BrokerLifecycleOptions {
   readonly logDirs: readonly Uuid[]
   /** The last broker epoch, if the broker has lost no acknowledged record since. Otherwise -1. */
   readonly previousBrokerEpoch: number
+  /** Limits an unclean restart to the replicas in which recovery has found damage. */
+  readonly recovery?: RecoveryReport | null
   /** Runs after the broker has read its registration, while it is still fenced. Must not reject. */
   readonly registered?: () => Promise<void>
   /** The ids of directories that went offline since startup. */
@@ -203,7 +207,7 @@ export class BrokerLifecycle {
   }
 
   #registration(): ReturnType<typeof createBrokerRegistrationRequest> {
-    const { broker, listeners, logDirs, previousBrokerEpoch } = this.#options
+    const { broker, listeners, logDirs, previousBrokerEpoch, recovery = null } = this.#options
     return createBrokerRegistrationRequest({
       brokerId: broker.id,
       clusterId: broker.clusterId,
@@ -217,6 +221,7 @@ export class BrokerLifecycle {
       rack: broker.config.text('broker.rack'),
       logDirs: [...logDirs],
       previousBrokerEpoch,
+      unknownTags: recovery === null ? null : [encodeRecoveryReport(recovery)],
     })
   }
 

@@ -23,7 +23,17 @@ export class FlushMarkers {
 
   /** The last broker epoch, if no directory has lost an acknowledged record since. Otherwise -1. */
   get intactEpoch(): number {
-    const epochs = new Set(this.#dirs.map((dir) => (dir.online ? dir.intactEpoch : -1)))
+    return this.suspectPartitions.length === 0 ? this.flushedEpoch : -1
+  }
+
+  /** The partitions, as `topic-partition`, in which recovery has found that acknowledged records may be missing. */
+  get suspectPartitions(): string[] {
+    return this.#dirs.flatMap((dir) => [...dir.suspectPartitions])
+  }
+
+  /** Like `intactEpoch`, but it vouches only for the partitions that are not suspect. */
+  get flushedEpoch(): number {
+    const epochs = new Set(this.#dirs.map((dir) => (dir.online ? dir.flushedEpoch : -1)))
     return epochs.size === 1 ? [...epochs][0]! : -1
   }
 

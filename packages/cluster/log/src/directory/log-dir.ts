@@ -32,7 +32,8 @@ export class LogDir {
   readonly #world: LogWorld
   readonly #lock: DiskLock
   #failure: Error | null = null
-  #intactEpoch = -1
+  #flushedEpoch = -1
+  readonly #suspectPartitions = new Set<string>()
   #hasFlushMarker = false
   #isCaseInsensitive = false
   /** Running writes. A second write of the same file waits for the first. */
@@ -74,7 +75,7 @@ export class LogDir {
         await disk.syncDir(path)
       }
       const dir = new LogDir(options, lock, meta, marker)
-      dir.#intactEpoch = (marker ?? flushMarker)?.brokerEpoch ?? -1
+      dir.#flushedEpoch = (marker ?? flushMarker)?.brokerEpoch ?? -1
       dir.#hasFlushMarker = flushMarker !== null
       dir.#isCaseInsensitive = isCaseInsensitive
       return dir
@@ -146,9 +147,14 @@ export class LogDir {
     await writeMarker(this.#world.disk, `${this.path}/${CLEAN_SHUTDOWN_FILE}`, brokerEpoch)
   }
 
-  /** The last broker epoch, if this directory has lost no acknowledged record since. Otherwise -1. */
-  get intactEpoch(): number {
-    return this.#intactEpoch
+  /** The last broker epoch, if only `suspectPartitions` may have lost acknowledged records since. Otherwise -1. */
+  get flushedEpoch(): number {
+    return this.#flushedEpoch
+  }
+
+  /** Named `topic-partition`. */
+  get suspectPartitions(): ReadonlySet<string> {
+    return this.#suspectPartitions
   }
 
   /** See `FLUSH_MARKER_FILE`. Throws DiskError. */
@@ -159,11 +165,20 @@ export class LogDir {
 
   /** Call this and wait for it before anything that may lose acknowledged records unnoticed. Throws DiskError. */
   async distrust(): Promise<void> {
-    this.#intactEpoch = -1
+    this.#flushedEpoch = -1
     await this.removeFlushMarker()
   }
 
-  /** Takes effect at the next startup, and leaves `intactEpoch` unchanged. Throws DiskError. */
+  /**
+   * Like `distrust`, for some partitions. Their names are kept only in memory, so the marker is removed as well: after
+   * another crash before the broker has registered, the whole directory is distrusted.
+   */
+  async distrustPartitions(names: readonly string[]): Promise<void> {
+    for (const name of names) this.#suspectPartitions.add(name)
+    await this.removeFlushMarker()
+  }
+
+  /** Takes effect at the next startup, and leaves `flushedEpoch` unchanged. Throws DiskError. */
   async removeFlushMarker(): Promise<void> {
     if (!this.#hasFlushMarker) return
     await this.#world.disk.remove(`${this.path}/${FLUSH_MARKER_FILE}`)

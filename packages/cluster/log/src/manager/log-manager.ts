@@ -439,17 +439,18 @@ export class LogManager {
     const highWatermark = offsets['replication-offset-checkpoint']
     const logStartOffset = offsets['log-start-offset-checkpoint']
     const cleanedOffset = offsets['cleaner-offset-checkpoint']
+    const distrust = (): Promise<void> => dir.distrustPartitions([`${found.topic}-${found.partition}`])
     const log = await PartitionLog.open({
       ...this.#openOptions(dir, found),
       ...(this.#options.isTiered?.(found.topic) === true && { isTiered: true }),
       cleanShutdown: dir.cleanShutdown !== null,
-      beforePossibleLoss: () => dir.distrust(),
+      beforePossibleLoss: distrust,
       recoveryPoint: offsets['recovery-point-offset-checkpoint'] ?? 0,
       ...(highWatermark === undefined ? {} : { highWatermark }),
       ...(logStartOffset === undefined ? {} : { logStartOffset }),
       ...(cleanedOffset === undefined ? {} : { cleanedOffset }),
     })
-    if (log.state === 'corrupt') await dir.distrust()
+    if (log.state === 'corrupt') await distrust()
     await this.flushMarkers.admit(log.config)
     this.#logs.count(dir, 1)
     this.#logs.add({ log, dir, loaded: offsets })

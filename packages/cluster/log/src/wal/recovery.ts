@@ -36,8 +36,8 @@ interface MarkedSegment {
 
 /**
  * Resolves to null if there was nothing to recover. A segment that provably lacks batches is renamed `.corrupt`, so the
- * broker copies its partition from another replica. If a loss is possible, the directory stops vouching for its records
- * (`LogDir.distrust`). Throws DiskError, and then the WAL stays.
+ * broker copies its partition from another replica. If a loss is possible, the directory stops vouching for the
+ * affected partitions (`LogDir.distrustPartitions`). Throws DiskError, and then the WAL stays.
  */
 export async function recoverWal(
   world: Pick<LogWorld, 'disk' | 'logger'>,
@@ -138,10 +138,12 @@ class WalRecovery {
     const isTorn = faults.some((fault) => !wasFlushed(fault) && fault.isIncomplete)
     const damage = isTorn ? faults.filter(wasFlushed) : faults
     if (isTorn) logger.log('warn', 'the last commit before the crash was incomplete and is cut off', { file: path })
-    if (damage.length > 0 || (nextLsn !== null && baseLsn + end !== nextLsn)) {
+    const hasGap = nextLsn !== null && baseLsn + end !== nextLsn
+    if (damage.length > 0 || hasGap) {
       this.#damagedFiles.push(name)
       await this.#report(
         `${path} is damaged at position ${damage[0]?.position ?? end}; it is kept as ${this.#quarantinePath(name)}`,
+        hasGap ? [...this.#segments.values()] : this.#segmentsAffectedBy(damage),
       )
     }
     for (const entry of [...entries, ...faults.filter(wasFlushed).flatMap((fault) => fault.entry ?? [])]) {
@@ -152,6 +154,12 @@ class WalRecovery {
     await forEachConcurrently(bySegment, CONCURRENCY, async ([segment, ownEntries]) => {
       if (segment?.path != null) await this.#write(segment, coalesce(ownEntries))
     })
+  }
+
+  /** An entry's header has its own checksum, so an intact one reliably names the segment of a damaged payload. */
+  #segmentsAffectedBy(faults: readonly WalFault[]): MarkedSegment[] {
+    if (faults.some(({ entry }) => entry === null)) return [...this.#segments.values()]
+    return faults.flatMap(({ entry }) => this.#segments.get(entry!.markerId) ?? [])
   }
 
   /** Also writes bytes that the file seems to have: after a failed flush, they may exist only in the page cache. */
@@ -194,17 +202,19 @@ class WalRecovery {
     const path = segment.path!
     if (path.endsWith(CORRUPT_SUFFIX)) return
     segment.path = path + CORRUPT_SUFFIX
-    await this.#report(`${path} lacks records at position ${position}; it is kept as ${segment.path}`)
+    await this.#report(`${path} lacks records at position ${position}; it is kept as ${segment.path}`, [segment])
     await this.#world.disk.rename(path, segment.path)
     await this.#world.disk.syncDir(segment.dir)
   }
 
-  async #report(problem: string): Promise<void> {
+  /** Without `affected`, any partition of the directory may have lost records. */
+  async #report(problem: string, affected?: readonly MarkedSegment[]): Promise<void> {
     this.#problems.push(problem)
     this.#world.logger.log('error', 'acknowledged records may be missing after the replay of the write-ahead log', {
       problem,
     })
-    await this.#dir.distrust()
+    if (affected === undefined) await this.#dir.distrust()
+    else await this.#dir.distrustPartitions(affected.map(({ partition }) => partition))
   }
 
   #quarantinePath(name: string): string {

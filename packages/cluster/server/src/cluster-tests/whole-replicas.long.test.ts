@@ -36,13 +36,13 @@ async function start(properties: Record<string, string> = {}, roles = COMBINED, 
 }
 
 const walFilesOn = (disk: Disk) => disk.paths().filter((path) => path.endsWith('.wal'))
+const isWalEmpty = (disk: Disk) => walFilesOn(disk).every((path) => disk.peek(path)!.length === 0)
 
 /** Like `start`, but the segments hold the only copy of the records, and no offset checkpoint mentions them yet. */
 async function startWithEmptyWal(roles = COMBINED) {
   const started = await start({ 'replica.high.watermark.checkpoint.interval.ms': '60000' }, roles)
   const { cluster } = started
-  const isEmpty = (disk: Disk): boolean => walFilesOn(disk).every((path) => disk.peek(path)!.length === 0)
-  await cluster.until(() => IDS.every((id) => isEmpty(cluster.disk(id))))
+  await cluster.until(() => IDS.every((id) => isWalEmpty(cluster.disk(id))))
   return started
 }
 
@@ -160,6 +160,46 @@ describe('after a crash of all nodes', () => {
     await cluster.startAll()
     expect(await read(cluster)).toEqual(VALUES)
     await healed(cluster)
+  })
+
+  const damageCases = ['segment', 'WAL'].flatMap((file) =>
+    ['first', 'last'].flatMap((record) => [0, 1, 2].map((shift) => ({ file, record, shift }))),
+  )
+  it.for(damageCases)(
+    'an intact replica leads if each node has damage in another partition ($record record, $file, shift $shift)',
+    async ({ file, record, shift }) => {
+      const { cluster } = await start({ 'replica.high.watermark.checkpoint.interval.ms': '600000' })
+      const kafka = cluster.client()
+      await cluster.clock.drive(kafka.admin().topics.addPartitions('orders', 3))
+      const written = [...VALUES]
+      const producer = cluster.client().producer()
+      for (const partition of [0, 1, 2]) {
+        for (const value of [`first of ${partition}`, `last of ${partition}`]) {
+          await cluster.clock.drive(producer.send('orders', { partition, value }))
+          written.push(value)
+        }
+      }
+      if (file === 'segment') await cluster.until(() => IDS.every((id) => isWalEmpty(cluster.disk(id))))
+      for (const id of IDS) cluster.kill(id)
+      for (const id of IDS) {
+        const disk = cluster.disk(id)
+        const value = `${record} of ${(id + shift) % 3}`
+        const paths = disk.paths().filter((path) => disk.peek(path)?.includes(value))
+        expect(paths).toHaveLength(1)
+        disk.flipBit(paths[0]!, 8 * disk.peek(paths[0]!)!.indexOf(value))
+      }
+      await cluster.startAll()
+      expect((await read(cluster, written.length)).sort()).toEqual(written.sort())
+      await cluster.until(() => cluster.isInSync('orders'))
+    },
+  )
+
+  it.for(IDS)('without flushing, the unreadable replica on node %i does not block the election', async (damaged) => {
+    const { cluster } = await start({ 'ottla.durability': 'os' })
+    for (const id of IDS) cluster.kill(id)
+    harms['a flipped bit in an earlier batch']!(cluster.disk(damaged))
+    await cluster.startAll()
+    expect(await read(cluster)).toEqual(VALUES)
   })
 
   it('two nodes serve without the third, even if they lack the log of another topic', async () => {

@@ -16,6 +16,7 @@ import {
 } from '@ottla/broker'
 import { LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
+import type { RecoveryReport } from '@ottla/protocol'
 import { nodeSettingsOf } from '../config/settings.ts'
 import { logWorldOf, type NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
@@ -144,6 +145,7 @@ export class NodeBroker {
       listeners: listeners.advertised(config, hostname ?? 'localhost'),
       logDirs: registered.map(idOf),
       previousBrokerEpoch: this.logs.flushMarkers.intactEpoch,
+      recovery: recoveryReportOf(this.logs),
       registered: async () => {
         await this.#assignments.registered()
         await writeFlushMarkers(this.broker)
@@ -191,6 +193,13 @@ export class NodeBroker {
     // If a whole cluster stops, the last brokers have no controller.
     await Promise.race([this.#lifecycle.shutDown(), this.#cluster.whenLeaderless()])
   }
+}
+
+function recoveryReportOf(logs: LogManager): RecoveryReport | null {
+  const { flushedEpoch, suspectPartitions: suspect } = logs.flushMarkers
+  if (suspect.length === 0) return null
+  const corrupt = [...logs.logs()].filter(({ state }) => state === 'corrupt')
+  return { flushedEpoch, suspect, unreadable: corrupt.map(({ topic, partition }) => `${topic}-${partition}`) }
 }
 
 /** Flush markers matter only for elections between several replicas. A single node starts faster without them. */
