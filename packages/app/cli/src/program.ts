@@ -2,11 +2,13 @@
 
 import { helpAsTyped, VERSION } from '@ottla/host/process'
 import { Command, Help, InvalidArgumentError, Option } from 'commander'
+import { withOutput } from './client/print.ts'
 import type { StartOptions } from './commands/start.ts'
 import type { StorageFormatOptions } from './commands/storage-format.ts'
 import type { StorageInfoOptions } from './commands/storage-info.ts'
 import type { StorageRecoverOptions } from './commands/storage-recover.ts'
 import type { StorageRepairOptions } from './commands/storage-repair.ts'
+import type { ListStraysOptions, RemoveStraysOptions } from './commands/storage-strays.ts'
 import type { DebugLogOptions } from './debug/debug-log.ts'
 import type { DevOptions } from './dev/dev-options.ts'
 import { collect } from './input/collect.ts'
@@ -191,10 +193,32 @@ function addStorage(root: Command): void {
     'sets the metadata log of this stopped node aside, to replicate it again',
     'storageResetMetadata',
   )
+  addStrays(storage)
   storage
     .command('random-uuid')
     .description('prints a random id for a cluster')
     .action(async () => (await import('./commands/storage-uuid.ts')).storageUuid())
+}
+
+function addStrays(storage: Command): void {
+  withOutput(storage.command('strays'))
+    .description('lists the logs that this node has set aside in -stray directories')
+    .requiredOption('-c, --config <file>', 'server.properties')
+    .action(
+      async (options: ListStraysOptions) => await (await import('./commands/storage-strays.ts')).listStrays(options),
+    )
+  storage
+    .command('remove-strays')
+    .description('deletes -stray directories of this node, which may be running')
+    .argument('[directories...]', 'names or paths from `storage strays`')
+    .requiredOption('-c, --config <file>', 'server.properties')
+    .option('--all', 'delete all of them')
+    .option('--dry-run', 'only show what would be deleted')
+    .option('-y, --yes', 'do not ask')
+    .action(
+      async (names: string[], options: RemoveStraysOptions) =>
+        await (await import('./commands/storage-strays.ts')).removeStrays(names, options),
+    )
 }
 
 function addDebug(root: Command): void {

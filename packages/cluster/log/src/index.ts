@@ -7,7 +7,7 @@ export {
   parseEpochCheckpoint,
   parseOffsetCheckpoint,
 } from './directory/checkpoint-file.ts'
-export { findCorruptFiles } from './directory/dir-scan.ts'
+export { findCorruptFiles, findStrayDirectories, type StrayDirectory } from './directory/dir-scan.ts'
 export { type CheckpointName, LogDir, type LogDirOptions } from './directory/log-dir.ts'
 export {
   type CleanShutdownMarker,

@@ -98,6 +98,27 @@ describe('ottla storage', () => {
     })
   })
 
+  it('lists stray directories, and removes only those that are named and confirmed', async () => {
+    const dir = scratchDir()
+    const file = writeProperties(dir)
+    const names = ['orders-0.aa-stray', 'orders-1.bb-stray', 'not-stray-0']
+    for (const name of names) {
+      mkdirSync(join(dir, 'logs', name), { recursive: true })
+      writeFileSync(join(dir, 'logs', name, '0.log'), 'abc')
+    }
+    const listed = await ottla(['storage', 'strays', '-c', file, '-o', 'json'])
+    expect(JSON.parse(listed.out)).toMatchObject([{ bytes: 3 }, { bytes: 3 }])
+    const remainingAfter = async (...args: string[]): Promise<number> => {
+      await ottla(['storage', 'remove-strays', '-c', file, ...args])
+      return readdirSync(join(dir, 'logs')).length
+    }
+    expect(await remainingAfter('--all')).toBe(3)
+    expect(await remainingAfter('--yes')).toBe(3)
+    expect(await remainingAfter('--yes', names[0]!, 'not-stray-0')).toBe(3)
+    expect(await remainingAfter('--yes', names[0]!)).toBe(2)
+    expect(await remainingAfter('--yes', '--all')).toBe(1)
+  })
+
   it('rejects wrong voters, releases and features', async () => {
     const file = writeProperties(scratchDir())
     const base = ['storage', 'format', '-t', CLUSTER, '-c', file]

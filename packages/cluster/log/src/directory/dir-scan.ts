@@ -102,3 +102,28 @@ export async function findCorruptFiles(disk: Disk, logDir: string): Promise<stri
   }
   return paths
 }
+
+export interface StrayDirectory {
+  readonly path: string
+  readonly bytes: number
+  /** The last change of the directory or of a file in it, in ms since the epoch. */
+  readonly modifiedMs: number
+}
+
+/** The directories that a broker has set aside. It never uses them again. Throws DiskError. */
+export async function findStrayDirectories(disk: Disk, logDir: string): Promise<StrayDirectory[]> {
+  const strays: StrayDirectory[] = []
+  for (const { name, isDirectory } of await disk.list(logDir)) {
+    if (!isDirectory || !name.endsWith(STRAY_DIR_SUFFIX)) continue
+    const path = `${logDir}/${name}`
+    let bytes = 0
+    let modifiedMs = (await disk.stat(path))?.modifiedMs ?? 0
+    for (const file of await disk.list(path)) {
+      const stat = await disk.stat(`${path}/${file.name}`)
+      bytes += stat?.size ?? 0
+      modifiedMs = Math.max(modifiedMs, stat?.modifiedMs ?? 0)
+    }
+    strays.push({ path, bytes, modifiedMs })
+  }
+  return strays
+}

@@ -1,0 +1,67 @@
+/**
+ * `ottla storage strays` and `remove-strays`. The node may be running, because it never uses a stray directory again.
+ */
+import { basename } from 'node:path'
+import { CliError } from '@ottla/host/process'
+import { findStrayDirectories, type StrayDirectory } from '@ottla/log'
+import { directoriesOf, NodeDisk } from '@ottla/server'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { type Columns, type Format, note, pluralize, printRows } from '../client/print.ts'
+import { readConfig } from '../node/config-file.ts'
+
+export interface ListStraysOptions {
+  readonly config: string
+  readonly output: Format
+}
+
+export interface RemoveStraysOptions extends ConfirmOptions {
+  readonly config: string
+  readonly all?: boolean
+}
+
+const COLUMNS: Columns<StrayDirectory> = {
+  DIRECTORY: ({ path }) => path,
+  BYTES: ({ bytes }) => bytes,
+  MODIFIED: ({ modifiedMs }) => new Date(modifiedMs).toISOString(),
+}
+
+export async function listStrays({ config, output }: ListStraysOptions): Promise<void> {
+  const strays = await findStrays(config)
+  if (strays.length === 0 && output === 'table') note('There are no stray directories.')
+  else printRows(strays, output, COLUMNS)
+}
+
+export async function removeStrays(names: readonly string[], options: RemoveStraysOptions): Promise<void> {
+  const { all = false } = options
+  if (all ? names.length > 0 : names.length === 0) throw new CliError('name the directories to remove, or use --all')
+  const strays = await findStrays(options.config)
+  const selected = all ? strays : names.flatMap((name) => select(strays, name))
+  if (selected.length === 0) return note('There are no stray directories.')
+  printRows(selected, 'table', COLUMNS)
+  if (!(await confirmChange('these directories will be deleted, and may hold the only copy of records', options)))
+    return
+  const disk = new NodeDisk()
+  for (const { path } of selected) await disk.removeDir(path)
+  note(`Removed ${pluralize(selected.length, 'stray log')}.`)
+}
+
+function select(strays: readonly StrayDirectory[], name: string): StrayDirectory[] {
+  const matches = strays.filter(({ path }) => path === name || basename(path) === name)
+  if (matches.length === 0)
+    throw new CliError(`${name} is not a stray directory of this node. See: ottla storage strays`)
+  return matches
+}
+
+async function findStrays(configFile: string): Promise<StrayDirectory[]> {
+  const disk = new NodeDisk()
+  const strays: StrayDirectory[] = []
+  for (const dir of directoriesOf(await readConfig(configFile))) {
+    try {
+      strays.push(...(await findStrayDirectories(disk, dir)))
+    } catch (error) {
+      note(`${dir} could not be checked: ${(error as Error).message}`)
+      process.exitCode = 1
+    }
+  }
+  return strays.sort((a, b) => a.modifiedMs - b.modifiedMs)
+}
