@@ -217,6 +217,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below(...nodeParts, 'server', 'io-node', 'io-sim', 'registry', 'client', 'host', 'project'),
     tests: below('schema'),
+    entryPoints: ['/test-support'],
   },
   simulator: {
     level: 7,

@@ -3,7 +3,7 @@
  * online leaves the ISR, and is not elected.
  */
 import type { Uuid } from '@ottla/base'
-import { DIRECTORY_INCOMPLETE } from '@ottla/metadata'
+import { DIRECTORY_INCOMPLETE, directoryOf, type PartitionRegistration } from '@ottla/metadata'
 import {
   type AssignReplicasToDirsRequest,
   type AssignReplicasToDirsResponse,
@@ -11,8 +11,10 @@ import {
   createAssignReplicasToDirsResponseDirectoryData,
   createAssignReplicasToDirsResponsePartitionData,
   createAssignReplicasToDirsResponseTopicData,
+  decodeReplicaLogEnd,
   ErrorCode,
   type MetadataRecord,
+  type ReplicaLogEnd,
 } from '@ottla/protocol'
 import type { BrokerControl } from './brokers.ts'
 import type { PartitionControl } from './partitions.ts'
@@ -22,6 +24,8 @@ export class DirectoryControl {
   readonly #state: ControllerState
   readonly #partitions: PartitionControl
   readonly #brokers: BrokerControl
+  /** By broker. Any change of the partition or of the controller discards the reports, so brokers repeat them. */
+  readonly #logEnds = new WeakMap<PartitionRegistration, Map<number, ReplicaLogEnd>>()
 
   constructor(state: ControllerState, partitions: PartitionControl, brokers: BrokerControl) {
     this.#state = state
@@ -38,7 +42,8 @@ export class DirectoryControl {
     const records: MetadataRecord[] = []
     const directories = request.directories.map(({ id, topics }) => {
       const results = topics.map(({ topicId, partitions }) => {
-        const responses = partitions.map(({ partitionIndex }) => {
+        const responses = partitions.map(({ partitionIndex, unknownTags }) => {
+          this.#recordLogEnd(request.brokerId, topicId, partitionIndex, decodeReplicaLogEnd(unknownTags))
           const errorCode = this.#assign(request.brokerId, id, topicId, partitionIndex, records)
           return createAssignReplicasToDirsResponsePartitionData({ partitionIndex, errorCode })
         })
@@ -47,6 +52,25 @@ export class DirectoryControl {
       return createAssignReplicasToDirsResponseDirectoryData({ id, topics: results })
     })
     return { records, response: createAssignReplicasToDirsResponse({ directories }) }
+  }
+
+  #recordLogEnd(brokerId: number, topicId: Uuid, id: number, logEnd: ReplicaLogEnd | null): void {
+    const partition = this.#state.topics.get(topicId)?.partitions.get(id)
+    if (logEnd === null || partition?.leaderEpoch !== logEnd.currentLeaderEpoch) return
+    const logEnds = this.#logEnds.get(partition) ?? new Map<number, ReplicaLogEnd>()
+    this.#logEnds.set(partition, logEnds.set(brokerId, logEnd))
+  }
+
+  /** Undefined until every replica that still has its records has reported. */
+  #longestReplica(partition: PartitionRegistration): number | undefined {
+    const candidates: (ReplicaLogEnd & { readonly brokerId: number })[] = []
+    for (const brokerId of partition.replicas) {
+      if (directoryOf(partition, brokerId) === DIRECTORY_INCOMPLETE) continue
+      const logEnd = this.#logEnds.get(partition)?.get(brokerId)
+      if (logEnd === undefined) return undefined
+      candidates.push({ brokerId, ...logEnd })
+    }
+    return candidates.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)[0]?.brokerId
   }
 
   #assign(brokerId: number, directory: Uuid, topicId: Uuid, id: number, records: MetadataRecord[]): number {
@@ -63,6 +87,7 @@ export class DirectoryControl {
       id,
       {
         election,
+        longestReplica: this.#longestReplica(partition),
         targetDirectories: new Map([[brokerId, directory]]),
         targetIsr: isOnline ? partition.isr : partition.isr.filter((broker) => broker !== brokerId),
         uncleanShutdownReplicas: directory === DIRECTORY_INCOMPLETE ? [brokerId] : [],

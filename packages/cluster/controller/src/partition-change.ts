@@ -19,6 +19,8 @@ export interface PartitionChangeRequest {
   readonly isOnline?: (broker: number) => boolean
   /** True if the broker has reported that its replica has lost its records. Default: false for all. */
   readonly isIncomplete?: (broker: number) => boolean
+  /** The replica with the most recent log among all that are not incomplete, if they have reported their logs. */
+  readonly longestReplica?: number | undefined
   /** Level of the feature metadata.version. */
   readonly metadataVersion: number
   /** The effective min.insync.replicas. It is at most the number of replicas. */
@@ -164,15 +166,16 @@ function chooseLeader(request: PartitionChangeRequest, target: Targets): { leade
 }
 
 /**
- * With an empty ISR and ELR, electing the last leader loses the fewest records. If that leader has lost its log and
- * exactly one replica has not, that replica is chosen instead.
+ * With an empty ISR and ELR, electing the last leader loses the fewest records. If that leader has lost its log, the
+ * best remaining replica is chosen instead: the only one, or the one with the longest log.
  */
 function lastKnownLeader(request: PartitionChangeRequest, target: Targets): number | null {
   const { partition, elrEnabled, isAcceptableLeader, isIncomplete = () => false } = request
   if (!elrEnabled || target.elr.length > 0 || target.isr.length > 0 || partition.lastKnownElr.length !== 1) return null
   const last = partition.lastKnownElr[0]!
-  const best = isIncomplete(last) ? target.replicas.filter((broker) => !isIncomplete(broker)) : [last]
-  return best.length === 1 && isAcceptableLeader(best[0]!) ? best[0]! : null
+  const candidates = isIncomplete(last) ? target.replicas.filter((broker) => !isIncomplete(broker)) : [last]
+  const best = candidates.length === 1 ? candidates[0] : request.longestReplica
+  return best !== undefined && isAcceptableLeader(best) ? best : null
 }
 
 /** Bumps the leader epoch, by repeating the leader in the record, so that a removed replica stops. */

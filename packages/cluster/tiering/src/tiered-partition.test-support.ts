@@ -57,7 +57,9 @@ export async function uploadAll({ clock, log, partition, segments, store }: Tier
       size: local.size,
       maxTimestamp: await clock.drive(local.newestMs()),
       epochs: [{ epoch: EPOCH, startOffset: local.baseOffset }],
-      hasAborts: true,
+      hasAborts: log
+        .abortedTransactions(0, local.nextOffset)
+        .some(({ lastOffset }) => lastOffset >= local.baseOffset && lastOffset < local.nextOffset),
       brokerId: BROKER,
       startedMs: clock.now(),
       customMetadata: null,
@@ -70,5 +72,6 @@ export async function uploadAll({ clock, log, partition, segments, store }: Tier
 
 /** Lets the log see what is uploaded, without the ability to read it. */
 export function attachUploadedEnd({ log, partition, segments }: TieredPartition): void {
-  log.remote = { uploadedEnd: (from) => uploadedEnd(log, segments.of(partition), from) } as RemoteLog
+  const endFrom = (from: number): number => uploadedEnd(log, segments.of(partition), from)
+  log.remote = { uploadedEnd: endFrom, verifiedEnd: endFrom } as unknown as RemoteLog
 }

@@ -39,7 +39,7 @@ export class Tiering {
   readonly #deletedTopics: DeletedTopics
   readonly #uploads = new WeakMap<Partition, Uploads>()
   /** Separate queues, so that a hanging object store does not block retention. */
-  readonly #jobs: Readonly<Record<'retention' | 'upload' | 'deletion', JobQueue>>
+  readonly #jobs: Readonly<Record<'retention' | 'verification' | 'upload' | 'deletion', JobQueue>>
   /** The replicas of this broker that are tiered, or have been. */
   #partitions: Partition[] = []
   #timer: Timer
@@ -61,6 +61,10 @@ export class Tiering {
       new JobQueue(broker.clock, logger, failure, concurrency)
     this.#jobs = {
       retention: jobs('the retention of a tiered log has failed', () => CONCURRENT_RETENTION),
+      verification: jobs(
+        'a remote segment cannot be verified. Any local copy stays on the disk',
+        () => CONCURRENT_RETENTION,
+      ),
       upload: jobs('segments cannot be uploaded to the object store. They stay on the disk until they are', () =>
         dynamicNumber(broker, 'remote.log.manager.copier.thread.pool.size'),
       ),
@@ -96,6 +100,7 @@ export class Tiering {
     for (let step = 0; step < 3; step++) {
       this.#runTasks()
       await idle()
+      await this.#jobs.verification.whenIdle()
       for (const { log } of this.#partitions) await log!.rollIfDue()
     }
   }
@@ -124,7 +129,7 @@ export class Tiering {
       const key = `${partition.topic}-${partition.index}`
       if (partition.log!.isTiered) retention.add(key, () => this.#applyRetention(partition))
       if (!partition.isLeader) continue
-      if (partition.log!.isTiered) upload.add(key, () => this.#uploadsOf(partition).next())
+      if (partition.log!.isTiered) upload.add(key, () => this.#uploadNext(partition))
       deletion.add(key, () =>
         deleteSegments(context, () => (partition.isLeader ? obsoleteSegments(context, partition) : [])),
       )
@@ -149,6 +154,22 @@ export class Tiering {
       if (start > log.logStartOffset) await partition.deleteRecordsTo(start)
     }
     await log.deleteOldSegments()
+    const remote = remoteLogOf(partition)
+    const key = `${partition.topic}-${partition.index}`
+    if (remote.verifier.hasPending) this.#jobs.verification.add(key, () => remote.verifier.verifyNext())
+    if (remote.isRecheckDue) this.#jobs.verification.add(`${key} (unreadable)`, () => remote.recheckLost())
+  }
+
+  async #uploadNext(partition: Partition): Promise<boolean> {
+    const remote = remoteLogOf(partition)
+    try {
+      const hasMore = await this.#uploadsOf(partition).next()
+      remote.uploadProblem = null
+      return hasMore
+    } catch (error) {
+      remote.uploadProblem = (error as Error).message
+      throw error
+    }
   }
 
   #uploadsOf(partition: Partition): Uploads {
@@ -180,4 +201,9 @@ export class Tiering {
       }
     })
   }
+}
+
+/** Only `Tiering` attaches the remote part of a log. */
+function remoteLogOf({ log }: Partition): RemoteReplicaLog {
+  return log!.remote as RemoteReplicaLog
 }

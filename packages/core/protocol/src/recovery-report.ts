@@ -1,6 +1,7 @@
 /**
- * An Ottla extension of BrokerRegistration. KIP-966 knows only clean and unclean restarts of a whole broker. This tagged
- * field narrows an unclean restart to single replicas. A controller that ignores it distrusts all of them, which is safe.
+ * An Ottla extension of BrokerRegistration. KIP-966 knows only clean and unclean restarts of a whole broker. This
+ * tagged field narrows an unclean restart to single replicas. A controller that ignores it distrusts all of them, which
+ * is safe.
  */
 import { checkJsonSize } from '@ottla/base'
 import type { UnknownTag } from './bytes/unknown-tags.ts'

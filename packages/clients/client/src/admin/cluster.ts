@@ -2,6 +2,7 @@ import { option, type Uuid } from '@ottla/base'
 import {
   AddRaftVoterRequestType,
   ApiVersionsRequestType,
+  DAMAGE_TAG,
   type DescribeClusterRequest,
   DescribeClusterRequestType,
   type DescribeClusterResponse,
@@ -10,6 +11,8 @@ import {
   ErrorCode,
   MetadataRequestType,
   RemoveRaftVoterRequestType,
+  TIERING_PROBLEM_TAG,
+  type UnknownTag,
   UpdateFeaturesRequestType,
 } from '@ottla/protocol'
 import { checkOptions } from '../check-options.ts'
@@ -76,6 +79,10 @@ export interface LogDirectory {
     readonly lag: number
     /** True for the new copy while the replica moves to another directory. */
     readonly isFuture: boolean
+    /** The damage that the broker has found in this replica. Only Ottla's brokers report it. */
+    readonly damage?: string
+    /** Why remote segments cannot be uploaded, verified or read. Only Ottla's brokers report it. */
+    readonly tieringProblem?: string
   })[]
 }
 
@@ -224,12 +231,19 @@ export class Cluster {
             isCordoned: one.isCordoned,
             replicas: one.topics.flatMap(({ name: topic, partitions }) =>
               partitions.map(
-                ({ partitionIndex: partition, partitionSize: bytes, offsetLag: lag, isFutureKey: isFuture }) => ({
+                ({
+                  partitionIndex: partition,
+                  partitionSize: bytes,
+                  offsetLag: lag,
+                  isFutureKey: isFuture,
+                  unknownTags,
+                }) => ({
                   topic,
                   partition,
                   bytes,
                   lag,
                   isFuture,
+                  ...problemsIn(unknownTags),
                 }),
               ),
             ),
@@ -272,4 +286,11 @@ export async function describeQuorum(
     voters: currentVoters.map((one) => replica(one, true)),
     observers: observers.map((one) => replica(one, false)),
   }
+}
+
+function problemsIn(tags: readonly UnknownTag[] | null): { damage?: string; tieringProblem?: string } {
+  const textOf = (wanted: number): string | undefined => tags?.find(({ tag }) => tag === wanted)?.data.toString()
+  const damage = textOf(DAMAGE_TAG)
+  const tieringProblem = textOf(TIERING_PROBLEM_TAG)
+  return { ...(damage !== undefined && { damage }), ...(tieringProblem !== undefined && { tieringProblem }) }
 }

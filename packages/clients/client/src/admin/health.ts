@@ -71,6 +71,18 @@ export function directoryProblems(directories: readonly LogDirectory[]): HealthP
   })
 }
 
+function* replicaProblems(directories: readonly LogDirectory[]): Generator<HealthProblem> {
+  for (const { brokerId, replicas } of directories) {
+    for (const { topic, partition, damage, tieringProblem } of replicas) {
+      const identity = { kind: 'partition', subject: `${topic}-${partition}` } as const
+      if (damage !== undefined)
+        yield { ...identity, problem: 'damaged replica', details: `is damaged on broker ${brokerId}: ${damage}` }
+      if (tieringProblem !== undefined)
+        yield { ...identity, problem: 'tiered storage', details: `fails on broker ${brokerId}: ${tieringProblem}` }
+    }
+  }
+}
+
 /**
  * Queries every broker for its log directories and the quorum. Completes within about 20 s after the cluster is
  * described, even if nodes hang. Needs DESCRIBE on the cluster. Throws a KafkaError if no broker responds, and for
@@ -100,7 +112,7 @@ export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthP
     else {
       if (quorum !== undefined && seen instanceof KafkaError)
         problems.push(brokerProblem(id, 'cut off', 'does not reach the active controller'))
-      problems.push(...directoryProblems(directories))
+      problems.push(...directoryProblems(directories), ...replicaProblems(directories))
     }
   }
   // A broker that reaches the controller has the newest metadata.

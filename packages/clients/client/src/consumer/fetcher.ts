@@ -464,6 +464,10 @@ export class Fetcher {
     }
     const { metadata } = this.#engine
     if (metadata.learnLeader(topic, index, currentLeader, response.nodeEndpoints)) return
+    if (partition.failures % WARNING_INTERVAL === WARNING_INTERVAL - 1) {
+      const fields = { topic, partition: index, offset: partition.fetchOffset, error: errorInfo(errorCode).name }
+      this.#engine.world.logger.log('warn', 'a partition still cannot be fetched; retrying', fields)
+    }
     if (errorInfo(errorCode).retriable || errorCode === ErrorCode.FENCED_LEADER_EPOCH) this.#retryLater(partition)
     else this.fail(brokerError(errorCode, null, { request: 'Fetch', topic, partition: index }))
   }
@@ -484,6 +488,8 @@ export class Fetcher {
 
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
+/** The number of consecutive fetch errors between two warnings: about half a minute. */
+const WARNING_INTERVAL = 30
 /** How long a preferred read replica stays valid, as in Kafka's client. */
 const PREFERRED_REPLICA_TTL_MS = 300_000
 const COPY_RATIO = 4

@@ -152,7 +152,7 @@ export class TopicReader {
     this.rewind()
   }
 
-  /** A log that has grown again after a truncation differs only in its leader epochs, which only a new leader changes. */
+  /** Only leader epochs reveal the truncation of a log that has grown again. One check per new leader is enough. */
   async #checkTruncation({ name, partitions }: TopicInfo, options: AdminCallOptions): Promise<void> {
     for (const [partition, last] of [...this.#lastApplied]) {
       const currentEpoch = partitions[partition]?.leaderEpoch ?? -1

@@ -7,6 +7,7 @@
  * - The lag of a replica is the distance from its end to the high watermark. A leader has lag 0.
  * - A partition that moves to another directory is there too, as a future replica. Its lag is the number of records
  *   that the copy still needs.
+ * - v2: tagged fields of Ottla's own name a replica's damage and its tiered storage failures.
  * - v3: an error of the whole response. v4: total and usable bytes of the file system, -1 if they are unknown.
  * - v5: whether the directory is cordoned, which means that it gets no new replicas.
  */
@@ -18,6 +19,7 @@ import {
   createDescribeLogDirsResponseDescribeLogDirsPartition,
   createDescribeLogDirsResponseDescribeLogDirsResult,
   createDescribeLogDirsResponseDescribeLogDirsTopic,
+  DAMAGE_TAG,
   type DescribeLogDirsRequest,
   DescribeLogDirsRequestType,
   type DescribeLogDirsResponse,
@@ -25,10 +27,14 @@ import {
   type DescribeLogDirsResponseDescribeLogDirsTopic,
   DescribeLogDirsResponseType,
   ErrorCode,
+  TIERING_PROBLEM_TAG,
+  type UnknownTag,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 import { isCordoned } from '../replication/cordoned-dirs.ts'
+
+const FIRST_FLEXIBLE_VERSION = 2
 
 export const describeLogDirsHandler: AnyHandler = handler<DescribeLogDirsRequest, DescribeLogDirsResponse>({
   request: DescribeLogDirsRequestType,
@@ -41,7 +47,7 @@ async function describeLogDirs(request: DescribeLogDirsRequest, call: Call): Pro
     return createDescribeLogDirsResponse({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED })
   }
   const { broker } = call
-  const byDir = topicsByDir(broker, requestedPartitions(request))
+  const byDir = topicsByDir(broker, requestedPartitions(request), call.apiVersion)
   const results = await Promise.all(broker.replicas.logs.dirs.map((dir) => describe(broker, dir, byDir.get(dir))))
   return createDescribeLogDirsResponse({ results })
 }
@@ -89,6 +95,7 @@ type TopicsByDir = Map<LogDir, Map<string, DescribeLogDirsResponseDescribeLogDir
 function topicsByDir(
   { replicas: { logs } }: Broker,
   requested: ReadonlyMap<string, ReadonlySet<number>> | null,
+  version: number,
 ): TopicsByDir {
   const byDir: TopicsByDir = new Map()
   const add = (dir: LogDir, name: string, described: DescribedPartition): void => {
@@ -101,7 +108,7 @@ function topicsByDir(
   }
   for (const log of logs.logs()) {
     const dir = logs.dirOf(log.topic, log.partition)
-    if (dir !== null) add(dir, log.topic, describePartition(log))
+    if (dir !== null) add(dir, log.topic, describePartition(log, version))
   }
   for (const { dir, topic, partition, copiedBytes, lag } of logs.moving()) {
     const copy = { partitionIndex: partition, partitionSize: copiedBytes, offsetLag: lag, isFutureKey: true }
@@ -110,10 +117,18 @@ function topicsByDir(
   return byDir
 }
 
-function describePartition(log: PartitionLog): DescribedPartition {
+function describePartition(log: PartitionLog, version: number): DescribedPartition {
   return createDescribeLogDirsResponseDescribeLogDirsPartition({
     partitionIndex: log.partition,
     partitionSize: log.sizeInBytes,
     offsetLag: Math.max(0, log.highWatermark - log.endOffset),
+    unknownTags: version >= FIRST_FLEXIBLE_VERSION ? problemTags(log) : null,
   })
+}
+
+function problemTags({ damage, remote }: PartitionLog): UnknownTag[] | null {
+  const tags: UnknownTag[] = []
+  if (damage !== null) tags.push({ tag: DAMAGE_TAG, data: Buffer.from(damage) })
+  if (remote?.problem != null) tags.push({ tag: TIERING_PROBLEM_TAG, data: Buffer.from(remote.problem) })
+  return tags.length === 0 ? null : tags
 }

@@ -2,7 +2,7 @@
  * Reports the directory of each replica to the controller (KIP-858). If a directory fails later, the controller knows
  * which partitions are affected. An unhealthy replica is taken offline in the same way: see `replica-health.ts`.
  */
-import type { Uuid } from '@ottla/base'
+import type { Timer, Uuid } from '@ottla/base'
 import type { LogDir, PartitionLog } from '@ottla/log'
 import {
   DIRECTORY_INCOMPLETE,
@@ -20,15 +20,18 @@ import {
   createAssignReplicasToDirsRequestDirectoryData,
   createAssignReplicasToDirsRequestPartitionData,
   createAssignReplicasToDirsRequestTopicData,
+  encodeReplicaLogEnd,
+  type UnknownTag,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { ControllerReport, type Reporter } from './controller-report.ts'
 import type { Partition } from './partition.ts'
-import { healthOf, type LocalReplica } from './replica-health.ts'
+import { hasLostLastLeader, healthOf, type LocalReplica } from './replica-health.ts'
 import { ReplicaRepairs } from './replica-repairs.ts'
 
 /** 3.7-IV2: partition records contain directories. */
 const MIN_METADATA_VERSION = 17
+const LOG_END_INTERVAL_MS = 5000
 
 type Dependencies = Reporter &
   Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas' | 'metrics' | 'runBetweenImages'>
@@ -40,6 +43,8 @@ export class DirectoryAssignments implements MetadataPublisher {
   readonly #report: ControllerReport
   readonly #repairs: ReplicaRepairs
   readonly #missingAtStartup: Set<string>
+  readonly #toRepeat = new Set<Partition>()
+  #repeatTimer: Timer | null = null
   /** False until the broker has read its own registration. Until then, the metadata may be stale. */
   #isRegistered = false
 
@@ -86,6 +91,7 @@ export class DirectoryAssignments implements MetadataPublisher {
 
   close(): void {
     this.#report.close()
+    this.#repeatTimer?.cancel()
   }
 
   #send(partitions: readonly LocalPartition[]): Promise<AssignReplicasToDirsResponse> | null {
@@ -99,6 +105,7 @@ export class DirectoryAssignments implements MetadataPublisher {
       const list = byDirectory.get(directory) ?? []
       byDirectory.set(directory, list)
       list.push(replica)
+      if (hasLostLastLeader(replica.registration)) this.#repeatLater(replica)
     }
     return byDirectory.size === 0 ? null : controller.send(AssignReplicasToDirsRequestType, this.#request(byDirectory))
   }
@@ -119,7 +126,19 @@ export class DirectoryAssignments implements MetadataPublisher {
     // The leader may have re-added the replica to the ISR before it saw the report in the metadata.
     const isBackInIsr = health === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
     const isLostAgain = isIncompleteButElectable && this.#missingAtStartup.has(nameOf(replica))
-    return target !== registeredDirectory || isBackInIsr || isLostAgain ? target : null
+    const isCandidate = health === 'online' && hasLostLastLeader(registration)
+    return target !== registeredDirectory || isBackInIsr || isLostAgain || isCandidate ? target : null
+  }
+
+  /** The controller keeps log ends only in memory, and cannot elect a broker that was still fenced when it reported. */
+  #repeatLater(replica: Partition): void {
+    this.#toRepeat.add(replica)
+    this.#repeatTimer ??= this.#broker.clock.schedule(LOG_END_INTERVAL_MS, () => {
+      const partitions = Array.from(this.#toRepeat, toLocalPartition)
+      this.#toRepeat.clear()
+      this.#repeatTimer = null
+      void this.#report.report(partitions)
+    })
   }
 
   /** True if the metadata lists the replica as incomplete, yet electable once it is online. */
@@ -151,8 +170,11 @@ export class DirectoryAssignments implements MetadataPublisher {
       const topics = [...byTopic].map(([topicId, list]) =>
         createAssignReplicasToDirsRequestTopicData({
           topicId,
-          partitions: list.map(({ index: partitionIndex }) =>
-            createAssignReplicasToDirsRequestPartitionData({ partitionIndex }),
+          partitions: list.map((replica) =>
+            createAssignReplicasToDirsRequestPartitionData({
+              partitionIndex: replica.index,
+              unknownTags: logEndTags(replica),
+            }),
           ),
         }),
       )
@@ -160,6 +182,13 @@ export class DirectoryAssignments implements MetadataPublisher {
     })
     return createAssignReplicasToDirsRequest({ brokerId, brokerEpoch, directories })
   }
+}
+
+function logEndTags({ registration, log }: Partition): UnknownTag[] | null {
+  if (log === null || log.state === 'corrupt' || !hasLostLastLeader(registration)) return null
+  const { endOffset } = log
+  const lastEpoch = log.epochForOffset(Math.max(endOffset - 1, log.logStartOffset))
+  return [encodeReplicaLogEnd({ currentLeaderEpoch: registration.leaderEpoch, lastEpoch, endOffset })]
 }
 
 function conditionOf({ state, damage }: PartitionLog): LocalReplica['condition'] {

@@ -35,6 +35,8 @@ export interface PartitionListener {
   isrProposed(partition: Partition): void
 }
 
+const REPAIR_TIMEOUT_MS = 60_000
+
 export interface PartitionOptions {
   readonly topic: string
   readonly topicId: Uuid
@@ -63,6 +65,7 @@ export class Partition {
   /** Guards for transactions that are being verified with their coordinator. */
   readonly verificationGuards: VerificationGuards = new VerificationGuards()
   readonly #options: PartitionOptions
+  #repairDeadlineMs: number | null = null
   #registration: PartitionRegistration
   #leader: LeaderRole | null = null
   #follower: FollowerRole | null = null
@@ -76,8 +79,19 @@ export class Partition {
     this.#options = options
     this.#registration = registration
     if (log === null) return
-    log.hasOtherReplica = () => this.#registration.isr.some((id) => id !== options.brokerId)
+    log.hasOtherReplica = () => this.#expectsRepair()
     this.#reportChangesOf(log)
+  }
+
+  /**
+   * Called at each read of a damaged batch. A follower outside the ISR may only be restarting, so it gets some time.
+   */
+  #expectsRepair(): boolean {
+    const { isr, replicas } = this.#registration
+    const { brokerId, rules } = this.#options
+    if (isr.some((id) => id !== brokerId)) return true
+    this.#repairDeadlineMs ??= rules.now() + REPAIR_TIMEOUT_MS
+    return replicas.length > 1 && rules.now() < this.#repairDeadlineMs
   }
 
   get registration(): PartitionRegistration {

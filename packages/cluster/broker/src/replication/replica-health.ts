@@ -89,10 +89,10 @@ function hasRejoinedIsr({ brokerId, registration, isNew, isElrEnabled }: LocalRe
 }
 
 /**
- * True if no replica is eligible, and the last leader has lost its records. The controller then elects a replica only
- * if it is the single one that is not incomplete. So empty replicas report themselves as incomplete, too.
+ * True if no replica is eligible, and the last leader has lost its records. The controller then elects the longest
+ * replica that is not incomplete. Empty replicas report themselves as incomplete, and the others report their log ends.
  */
-function hasLostLastLeader(registration: PartitionRegistration): boolean {
+export function hasLostLastLeader(registration: PartitionRegistration): boolean {
   const { leader, isr, elr, lastKnownElr } = registration
   if (leader !== LEADER_NONE || isr.length > 0 || elr.length > 0 || lastKnownElr.length !== 1) return false
   return directoryOf(registration, lastKnownElr[0]!) === DIRECTORY_INCOMPLETE

@@ -88,7 +88,9 @@ describe('the log cleaner', () => {
     here.manager.start()
     await here.world.clock.runFor(60_000)
     expect(damaged.damage).toMatch(/the checksum is wrong/)
-    expect(here.complaints).toContain('this partition cannot be compacted; the next attempt is after a restart: damaged')
+    expect(here.complaints).toContain(
+      'this partition cannot be compacted; the next attempt is after a restart: damaged',
+    )
     expect(await readValues(log)).toHaveLength(10)
     expect(checkpoint(here)).toBe('0\n1\nsound 0 400\n')
   })

@@ -7,6 +7,13 @@ import type { AbortedTransaction, ReadResult } from '../types.ts'
 export interface RemoteLog {
   /** The first offset at or after `from` that has not been uploaded. Returns `from` until the metadata has loaded. */
   uploadedEnd(from: number): number
+  /**
+   * Like `uploadedEnd`, but counts only the segments that this broker has found in the store. Requests that check for
+   * the remaining offsets below `to`.
+   */
+  verifiedEnd(from: number, to: number): number
+  /** Why this replica cannot currently upload, verify or read its remote segments. null if no failure is known. */
+  readonly problem: string | null
   /** Reads from the cache without waiting. On a miss, starts the download and returns null. */
   tryRead(request: RemoteFetch): RemoteRecords | null
   /**

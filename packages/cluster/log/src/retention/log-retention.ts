@@ -77,23 +77,28 @@ export class LogRetention {
       highWatermark: log.highWatermark,
       endOffset: log.endOffset,
       sizeInBytes: log.sizeInBytes,
-      maxTimestamp: (segment) => log.reader.maxTimestamp(segment),
+      maxTimestamp: async (segment) => {
+        const timestamp = await log.reader.maxTimestamp(segment)
+        // Local retention loses no records, so a timestamp in the future yields to the time of the last write.
+        return isTiered && timestamp > log.world.clock.now() ? -1 : timestamp
+      },
       modifiedMs: async (segment) =>
         segment.deferredBytes > 0 ? log.world.clock.now() : await log.reader.modifiedMs(segment),
     })
     // If compaction has joined segments meanwhile, the count is wrong. The next run of retention removes them.
-    if (deletable === 0 || !log.readable || log.segments !== segments || log.isTiered !== isTiered) return 0
+    if (!log.readable || log.segments !== segments || log.isTiered !== isTiered) return 0
     const count = isTiered ? this.#countUploaded(deletable) : deletable
     return count === 0 ? 0 : await this.#dropSegments(count, this.#deleteDelayMs())
   }
 
   /**
-   * Counts how many of the first `expired` segments are fully uploaded. If only the active segment is not, it is rolled
-   * so that it can be uploaded.
+   * Counts how many of the first `expired` segments have a verified remote copy. If only the active segment has none,
+   * it is rolled so that it can be uploaded.
    */
   #countUploaded(expired: number): number {
     const { segments, localStartOffset, remote } = this.#log
-    const safeEnd = remote?.uploadedEnd(localStartOffset) ?? localStartOffset
+    const expiredEnd = segments[Math.min(expired, segments.length - 1)]!.baseOffset
+    const safeEnd = remote?.verifiedEnd(localStartOffset, expiredEnd) ?? localStartOffset
     let count = 0
     while (count < expired && (segments[count + 1]?.baseOffset ?? Infinity) <= safeEnd) count++
     if (expired === segments.length && count === expired - 1) this.roll()

@@ -39,6 +39,8 @@ export class SimCluster {
   readonly clusterId: string
   /** For nodes with `remote.log.storage.system.enable=true`. */
   readonly bucket: SimBucket = new SimBucket()
+  /** Nodes that are connected to another bucket from their next start on, as with a missing mount. */
+  readonly privateBuckets: Map<number, SimBucket> = new Map()
   /** The logger of nodes that are started from now on. */
   logger: Logger = silentLogger
   /** More properties of a node, by its id. Only a listener with the name USERS can have SASL. */
@@ -117,7 +119,7 @@ export class SimCluster {
         disk: member.disk.mount() as Disk,
         network: this.network.host(hostOf(id)),
         logger: this.logger,
-        objectStore: () => this.bucket.connect(clock),
+        objectStore: () => (this.privateBuckets.get(id) ?? this.bucket).connect(clock),
         ...(hasSasl && { security: nodeSecurity(config, clock, this.logger) }),
       },
       metrics,

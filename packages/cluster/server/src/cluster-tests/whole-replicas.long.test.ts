@@ -1,5 +1,6 @@
 /** Crashes of all nodes, lost disks, damage and full disks. A replica with all records leads, and the others heal. */
 import { type Logger, silentLogger } from '@ottla/base'
+import { checkHealth } from '@ottla/client/internal'
 import { describe, expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
@@ -251,6 +252,28 @@ describe('after a crash of all nodes', () => {
     expect(await read(cluster)).toEqual(VALUES)
   })
 
+  it.for([
+    [2, 3],
+    [3, 2],
+  ] as const)(
+    'if the only in-sync replica has lost its log, the longest other one leads (%i lags)',
+    async ([short, long]) => {
+      const { cluster } = await start({ 'min.insync.replicas': '1' }, SEPARATE)
+      await cluster.stop(short)
+      await write(cluster)
+      await cluster.stop(long)
+      cluster.kill(1)
+      deleteFiles(cluster.disk(1), '/kafka/orders-0/')
+      await startEach(cluster, [1, short])
+      await cluster.clock.runFor(15_000)
+      expect(cluster.leaderOf('orders')).toBe(-1)
+      // A new controller knows nothing of the earlier reports.
+      cluster.kill(9)
+      await startEach(cluster, [9, long])
+      expect(await read(cluster, 21)).toEqual([...VALUES, 'later'])
+    },
+  )
+
   it('if all disks are lost, the partition restarts empty', async () => {
     const { cluster } = await start({}, SEPARATE)
     for (const id of IDS) cluster.kill(id)
@@ -306,6 +329,31 @@ describe('damage', () => {
     expect(await read(cluster)).toEqual(VALUES)
     await healed(cluster)
     expect(lines).toContainEqual(expect.stringMatching(/^error a batch on the disk is damaged.*from offset 10 /))
+  })
+
+  async function leaveDamagedLeaderAlone(): Promise<SimCluster> {
+    const properties = { ...SMALL_INDEX, 'ottla.scrub.bytes.per.second': '0', 'min.insync.replicas': '1' }
+    const { cluster } = await start(properties, SEPARATE, [1, 2])
+    await cluster.stop(2)
+    await cluster.stop(1)
+    cluster.disk(1).flipBit(SEGMENT, 8 * cluster.disk(1).peek(SEGMENT)!.indexOf('order 10'))
+    await startEach(cluster, [1])
+    return cluster
+  }
+
+  it('on a leader that is alone in the ISR does not reach a consumer if its follower returns soon', async () => {
+    const cluster = await leaveDamagedLeaderAlone()
+    cluster.clock.schedule(5000, () => void cluster.start(2))
+    expect(await read(cluster)).toEqual(VALUES)
+  })
+
+  it('on a leader whose follower stays away is reported to the consumer and by the health check', async () => {
+    const cluster = await leaveDamagedLeaderAlone()
+    const kafka = cluster.client()
+    const running = kafka.consumer({ topics: ['orders'], autoOffsetReset: 'earliest' }).run(() => {})
+    await expect(cluster.clock.drive(running, 300_000)).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+    const problems = await cluster.clock.drive(checkHealth(kafka.engine, kafka.admin()))
+    expect(problems).toContainEqual(expect.objectContaining({ subject: 'orders-0', problem: 'damaged replica' }))
   })
 
   it('is found by the scrub without any consumer, and counted', async () => {

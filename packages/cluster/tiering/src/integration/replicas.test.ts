@@ -31,8 +31,8 @@ it.for([false, true])(
     await t.cluster.until(() => t.cluster.leaderOf(AT.topic) === 2)
     await t.pass(500)
     expect(t.log(2).localStartOffset).toBe(skips ? 19 : 13)
-    // A manifest and two indexes. After its restart, the old leader has looked for one of its segments.
-    expect(t.bucket.calls.get).toBe(4)
+    // A manifest and two indexes.
+    expect(t.bucket.calls.get).toBe(3)
     expect(written.map((_, offset) => t.log().epochForOffset(offset))).toEqual(epochs)
     expect(await t.run(t.admin.transactions.producers(AT))).toEqual(producers)
     await t.restart(2)

@@ -25,6 +25,8 @@ async function wide(partitions: number, count: number, size: number): Promise<Ti
   const set = { 'remote.storage.enable': 'true', 'local.retention.ms': '2000' }
   await t.run(t.admin.configs.change({ type: 'topic', name: 'wide' }, { set }))
   await t.cluster.until(() => replicas.every(({ log }) => log!.localStartOffset === 2 * count))
+  // The tests count the downloads for readers, not those that have verified the uploads.
+  t.bucket.calls.get = 0
   t.bucket.latencyMs = () => 20
   return t
 }

@@ -81,9 +81,10 @@ export class TieredCluster {
     return written
   }
 
-  /** Waits until the leader has no record on its disk. */
+  /** Waits until the leader has no record on its disk. Downloads are counted from then on. */
   async allRemote(): Promise<void> {
     await this.cluster.until(() => this.log().localStartOffset === this.log().endOffset)
+    this.bucket.calls.get = 0
   }
 
   log(broker: number = this.cluster.leaderOf(AT.topic)): PartitionLog {

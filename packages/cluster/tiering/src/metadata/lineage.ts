@@ -39,11 +39,23 @@ export function* remoteSpans(log: PartitionLog, segments: PartitionSegments, off
  */
 export function uploadedEnd(log: PartitionLog, segments: PartitionSegments, offset: number): number {
   let end = offset
-  for (const segment of segments.finishedAfter(offset)) {
-    if (segment.startOffset > end) break
-    if (segment.nextOffset > end && commonEnd(log, segment) === segment.nextOffset) end = segment.nextOffset
-  }
+  for (const { nextOffset } of uploadedSegments(log, segments, offset)) end = nextOffset
   return end
+}
+
+/** The segments that cover the offsets from `offset` to `uploadedEnd`, in order. */
+export function* uploadedSegments(
+  log: PartitionLog,
+  segments: PartitionSegments,
+  offset: number,
+): Generator<RemoteSegment> {
+  let end = offset
+  for (const segment of segments.finishedAfter(offset)) {
+    if (segment.startOffset > end) return
+    if (segment.nextOffset <= end || commonEnd(log, segment) !== segment.nextOffset) continue
+    end = segment.nextOffset
+    yield segment
+  }
 }
 
 /** The first offset at which the segment and the log differ, or one of them ends. */

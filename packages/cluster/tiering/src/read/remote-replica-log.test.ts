@@ -39,20 +39,26 @@ async function setUp(append: (log: PartitionLog) => void = () => {}) {
   return { bucket: fixture.bucket, clock, log, topic, remote, read, segments: segments.of(partition) }
 }
 
+async function applyLocalRetention(log: PartitionLog): Promise<void> {
+  const { verifier } = log.remote as RemoteReplicaLog
+  await log.deleteOldSegments()
+  while (verifier.hasPending) await verifier.verifyNext()
+}
+
 it('keeps local segments until the remote log metadata is loaded', async () => {
   const { clock, log, topic } = await setUp()
   topic.isLoaded = () => false
-  await clock.drive(log.deleteOldSegments())
+  await clock.drive(applyLocalRetention(log))
   expect(log.localStartOffset).toBe(0)
 
   topic.isLoaded = () => true
-  await clock.drive(log.deleteOldSegments())
+  await clock.drive(applyLocalRetention(log))
   expect(log.localStartOffset).toBe(3)
 })
 
 it('serves neither records nor follower start offsets from partially loaded metadata', async () => {
   const { clock, log, topic, remote, read } = await setUp()
-  await clock.drive(log.deleteOldSegments())
+  await clock.drive(applyLocalRetention(log))
   expect(remote.startsFrom(0)).toHaveLength(3)
 
   topic.isLoaded = () => false
@@ -62,7 +68,7 @@ it('serves neither records nor follower start offsets from partially loaded meta
 
 it.each([0, 1, 2])('fails a read instead of skipping missing remote segment %i', async (missing) => {
   const { clock, log, segments, read } = await setUp()
-  await clock.drive(log.deleteOldSegments())
+  await clock.drive(applyLocalRetention(log))
   segments.update(segments.all[missing]!.id, SegmentState.DELETE_FINISHED, null)
 
   await expect(read(missing)).rejects.toMatchObject({ errorCode: ErrorCode.KAFKA_STORAGE_ERROR })
@@ -85,7 +91,7 @@ it('reports exactly the aborted transactions of a read, wherever their markers a
         })
     }
   })
-  await clock.drive(log.deleteOldSegments())
+  await clock.drive(applyLocalRetention(log))
   expect(log.localStartOffset).toBe(8)
   const abortedAt = async (offset: number, readCommitted = true) => {
     const request = {
@@ -108,7 +114,7 @@ it('reports exactly the aborted transactions of a read, wherever their markers a
 
 it('searches remote segments by timestamp, and tells followers the epoch at their ends', async () => {
   const { clock, log, remote } = await setUp()
-  await clock.drive(log.deleteOldSegments())
+  await clock.drive(applyLocalRetention(log))
   expect(await clock.drive(remote.rangeOfTime(0, 0))).toEqual({ from: 0, to: 1 })
   expect(await clock.drive(remote.rangeOfTime(clock.now(), 0))).toBeNull()
   expect(remote.startsFrom(3)).toMatchObject([{ offset: 3, epoch: EPOCH }])
@@ -116,7 +122,7 @@ it('searches remote segments by timestamp, and tells followers the epoch at thei
 
 it('reports a lost object as corruption, so that clients do not retry forever', async () => {
   const { bucket, clock, log, read } = await setUp()
-  await clock.drive(log.deleteOldSegments())
+  await clock.drive(applyLocalRetention(log))
   bucket.objects.clear()
   await expect(read(0)).rejects.toMatchObject({ errorCode: ErrorCode.CORRUPT_MESSAGE })
 })

@@ -18,10 +18,12 @@ import { remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/linea
 import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segments.ts'
 import { BadObjectError } from '../store/layout.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
+import { CopyVerifier } from './copy-verifier.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
 import { CHUNK_BYTES, type ReaderContext, type ReadRequest, SegmentReader } from './segment-reader.ts'
 
 const CHUNKS_AHEAD = 4
+const RECHECK_INTERVAL_MS = 60_000
 /** The minimum interval between log messages for one partition. */
 const LOG_INTERVAL_MS = 60_000
 
@@ -32,6 +34,9 @@ interface RemoteLogContext extends ReaderContext {
 }
 
 export class RemoteReplicaLog implements RemoteLog {
+  readonly verifier: CopyVerifier
+  /** The reason why the leader's last upload has failed. */
+  uploadProblem: string | null = null
   readonly #context: RemoteLogContext
   readonly #cache: DownloadCache
   readonly #admissionControl: AdmissionControl
@@ -39,6 +44,9 @@ export class RemoteReplicaLog implements RemoteLog {
   readonly #log: PartitionLog
   readonly #segments: PartitionSegments
   #nextLogAtMs = 0
+  #recheckAtMs = 0
+  /** The last fetch that found an object missing or damaged, until that offset is read or deleted. */
+  #lost: { readonly offset: number; readonly maxBytes: number; readonly message: string } | null = null
 
   constructor(
     context: RemoteLogContext,
@@ -52,6 +60,33 @@ export class RemoteReplicaLog implements RemoteLog {
     this.#partition = partition
     this.#log = partition.log!
     this.#segments = context.topic.segments.of(partition)
+    this.verifier = new CopyVerifier(context.store, this.#log, this.#segments)
+  }
+
+  get problem(): string | null {
+    if (!this.#log.isTiered) return null
+    if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset)
+      return `offset ${this.#lost.offset} cannot be read from the object store: ${this.#lost.message}`
+    if (this.uploadProblem !== null && this.#partition.isLeader)
+      return `segments cannot be uploaded: ${this.uploadProblem}`
+    return this.verifier.problem
+  }
+
+  /** Retries the read that has failed, so that a restored object is noticed even if no client reads it. */
+  async recheckLost(): Promise<void> {
+    const lost = this.#lost
+    if (lost === null) return
+    this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
+    const { offset, maxBytes } = lost
+    if (offset >= this.#log.logStartOffset) {
+      const request = { offset, maxBytes, limitOffset: Infinity, minOneBatch: true, readCommitted: true }
+      await this.#cache.complete(this.#fetch(request, null))
+    }
+    if (this.#lost === lost) this.#lost = null
+  }
+
+  get isRecheckDue(): boolean {
+    return this.#lost !== null && this.#context.broker.clock.monotonic() >= this.#recheckAtMs
   }
 
   /** With partially loaded metadata, a segment may seem complete although a later record deleted it. */
@@ -61,6 +96,10 @@ export class RemoteReplicaLog implements RemoteLog {
 
   uploadedEnd(from: number): number {
     return this.#isLoaded ? uploadedEnd(this.#log, this.#segments, from) : from
+  }
+
+  verifiedEnd(from: number, to: number): number {
+    return this.#isLoaded ? this.verifier.verifiedEnd(from, to) : from
   }
 
   tryRead(request: RemoteFetch): RemoteRecords | null {
@@ -73,7 +112,12 @@ export class RemoteReplicaLog implements RemoteLog {
       return found
     } catch (error) {
       admission.onServed(true)
-      return { records: emptyReadResult(request.offset, this.#reportFailure(error).errorCode), aborted: [] }
+      const { errorCode, message } = this.#reportFailure(error)
+      if (errorCode === ErrorCode.CORRUPT_MESSAGE) {
+        this.#lost = { offset: request.offset, message, maxBytes: request.maxBytes }
+        this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
+      }
+      return { records: emptyReadResult(request.offset, errorCode), aborted: [] }
     }
   }
 
@@ -115,7 +159,10 @@ export class RemoteReplicaLog implements RemoteLog {
     shares.wake(this.#partition)
   };
 
-  *#fetch(request: RemoteFetch, prefetchClient: string | null): Steps<RemoteRecords> {
+  *#fetch(
+    request: ReadRequest & Pick<RemoteFetch, 'readCommitted'>,
+    prefetchClient: string | null,
+  ): Steps<RemoteRecords> {
     const records = yield* this.#records(request, prefetchClient)
     const needsAborts = request.readCommitted && records.chunks.some(hasTransaction)
     return { records, aborted: needsAborts ? yield* this.#aborted(records, request.offset) : [] }

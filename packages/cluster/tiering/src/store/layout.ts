@@ -1,8 +1,10 @@
 /**
  * The object layout of Aiven's tiered storage plug-in: `.log` is the segment, `.indexes` concatenates its five other
  * files, and `.rsm-manifest` holds their positions.
+ *
+ * Ottla puts a CRC-32C before each index. The plug-in reads only the ranges in the manifest, so it never sees them.
  */
-import { type ByteRange, readUnsignedVarint } from '@ottla/base'
+import { type ByteRange, crc32c, readUnsignedVarint } from '@ottla/base'
 import { segmentFileName } from '@ottla/log'
 import type { RemoteSegment } from '../metadata/remote-segments.ts'
 
@@ -13,6 +15,7 @@ export type Manifest = Readonly<Record<IndexName, ByteRange | null>>
 
 /** An index or a snapshot is read into memory as a whole. */
 const MAX_INDEX_BYTES = 128 * 1024 * 1024
+export const CHECKSUM_BYTES = 4
 const TAG = { PREFIX: 1, KEY: 2 }
 
 /** An object is corrupt, or has a format that Ottla cannot read. */
@@ -53,6 +56,27 @@ function customStrings(bytes: Buffer | null): Map<number, string> {
   return strings
 }
 
+export function formatIndexes(indexes: Record<IndexName, Buffer | null>): Buffer {
+  const parts: Buffer[] = []
+  for (const index of INDEX_NAMES.flatMap((name) => indexes[name] ?? [])) {
+    const checksum = Buffer.alloc(CHECKSUM_BYTES)
+    checksum.writeUInt32BE(crc32c(index) >>> 0)
+    parts.push(checksum, index)
+  }
+  return Buffer.concat(parts)
+}
+
+/** Without checksums, the first index starts at position 0. */
+export function hasChecksums(manifest: Manifest): boolean {
+  return Object.values(manifest).every((range) => range === null || range.position >= CHECKSUM_BYTES)
+}
+
+/** Strips the checksum from an index. Returns null if it does not match. */
+export function verifyIndex(stored: Buffer): Buffer | null {
+  const index = stored.subarray(CHECKSUM_BYTES)
+  return crc32c(index) >>> 0 === stored.readUInt32BE(0) ? index : null
+}
+
 export function formatManifest(
   segment: RemoteSegment,
   indexes: Record<IndexName, Buffer | null>,
@@ -62,7 +86,10 @@ export function formatManifest(
   let end = 0
   const entries = INDEX_NAMES.map((name) => {
     const bytes = indexes[name]
-    return [name, bytes && { position: (end += bytes.length) - bytes.length, size: bytes.length }] as const
+    return [
+      name,
+      bytes && { position: (end += CHECKSUM_BYTES + bytes.length) - bytes.length, size: bytes.length },
+    ] as const
   })
   const topicPartition = { topic: partition.topic, partition: partition.index }
   const manifest = {
@@ -126,5 +153,9 @@ export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
     }
     return { position: entry.position, length: entry.size }
   }
-  return Object.fromEntries(INDEX_NAMES.map((name) => [name, rangeOf(name)])) as Manifest
+  const manifest = Object.fromEntries(INDEX_NAMES.map((name) => [name, rangeOf(name)])) as Manifest
+  // Before Apache Kafka 4.0, the metadata did not say whether a segment has aborted transactions.
+  if (hasChecksums(manifest) && segment.hasAborts && manifest.transaction === null)
+    throw new BadObjectError('the manifest lacks the transaction index')
+  return manifest
 }

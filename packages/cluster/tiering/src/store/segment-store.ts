@@ -3,7 +3,19 @@ import { type ByteRange, type ObjectStore, ObjectStoreError } from '@ottla/base'
 import { formatEpochCheckpoint, type SegmentFiles } from '@ottla/log'
 import type { TieringSettings } from '../context.ts'
 import type { RemoteSegment } from '../metadata/remote-segments.ts'
-import { formatManifest, INDEX_NAMES, type IndexName, keyOf, type Manifest, parseManifest } from './layout.ts'
+import {
+  BadObjectError,
+  CHECKSUM_BYTES,
+  formatIndexes,
+  formatManifest,
+  hasChecksums,
+  INDEX_NAMES,
+  type IndexName,
+  keyOf,
+  type Manifest,
+  parseManifest,
+  verifyIndex,
+} from './layout.ts'
 
 export class SegmentStore {
   readonly #store: ObjectStore
@@ -30,7 +42,7 @@ export class SegmentStore {
     }
     const key = this.#keyOf(segment)
     await this.#store.put(`${key}.log`, files.log)
-    await this.#store.put(`${key}.indexes`, Buffer.concat(INDEX_NAMES.flatMap((name) => indexes[name] ?? [])))
+    await this.#store.put(`${key}.indexes`, formatIndexes(indexes))
     await this.#store.put(`${key}.rsm-manifest`, formatManifest(segment, indexes, this.#settings.chunkBytes))
   }
 
@@ -51,8 +63,21 @@ export class SegmentStore {
   /** Empty if the segment does not have the index. */
   async index(segment: RemoteSegment, manifest: Manifest, name: IndexName): Promise<Buffer> {
     const range = manifest[name]
-    if (range === null || range.length === 0) return Buffer.alloc(0)
-    return await this.#store.get(`${this.#keyOf(segment)}.indexes`, range)
+    const key = `${this.#keyOf(segment)}.indexes`
+    if (range === null) return Buffer.alloc(0)
+    if (!hasChecksums(manifest)) return range.length === 0 ? Buffer.alloc(0) : await this.#store.get(key, range)
+    const withChecksum = { position: range.position - CHECKSUM_BYTES, length: range.length + CHECKSUM_BYTES }
+    const index = verifyIndex(await this.#store.get(key, withChecksum))
+    if (index === null) throw new BadObjectError(`the ${name} index in ${key} has a wrong checksum`)
+    return index
+  }
+
+  /** Rejects unless the manifest and all indexes are valid, and the records have their full length. */
+  async verify(segment: RemoteSegment): Promise<void> {
+    const manifest = await this.manifest(segment)
+    const reads = INDEX_NAMES.map((name) => this.index(segment, manifest, name))
+    if (segment.size > 0) reads.push(this.records(segment, { position: segment.size - 1, length: 1 }))
+    await Promise.all(reads)
   }
 
   async records(segment: RemoteSegment, range: ByteRange): Promise<Buffer> {

@@ -66,7 +66,10 @@ export class Uploads {
     if (copyLagMs === 0 || copyLagBytes === 0) return true
     const later = log.localSegments().filter(({ baseOffset }) => baseOffset > local.baseOffset)
     if (copyLagBytes > 0 && later.reduce((sum, { size }) => sum + size, 0) >= copyLagBytes) return true
-    return copyLagMs > 0 && clock.now() - (await local.newestMs()) >= copyLagMs
+    if (copyLagMs < 0) return false
+    // A timestamp in the future must not keep this segment and all later ones on the disk.
+    const ageMs = clock.now() - (await local.newestMs())
+    return ageMs < 0 || ageMs >= copyLagMs
   }
 
   /** A wrong bucket or prefix would split the partition across two locations, and no configuration could read both. */

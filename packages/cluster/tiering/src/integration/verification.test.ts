@@ -1,0 +1,77 @@
+import { checkHealth } from '@ottla/client/internal'
+import { SimBucket } from '@ottla/io-sim'
+import { expect, it } from 'vitest'
+import { AT, TieredCluster } from './tiered.test-support.ts'
+
+const problemsOf = (t: TieredCluster) => t.run(checkHealth(t.kafka.engine, t.admin))
+
+it('a follower keeps the segments that its leader has uploaded to a store that is not shared', async () => {
+  const t = await TieredCluster.start({ replicas: [1, 2] })
+  t.cluster.privateBuckets.set(2, new SimBucket('sim://unmounted'))
+  await t.restart(2)
+  await t.cluster.until(() => t.cluster.isInSync(AT.topic))
+  const written = await t.write(3)
+  await t.allRemote()
+  await t.pass(10_000)
+  expect(t.log(2).localStartOffset).toBe(0)
+  expect(await problemsOf(t)).toMatchObject([
+    { subject: 'history-0', problem: 'tiered storage', details: expect.stringMatching(/broker 2.*unmounted/) },
+  ])
+  await t.cluster.stop(1)
+  expect(await t.read()).toEqual(written)
+})
+
+it.for(['.log', '.indexes', '.rsm-manifest'])('a segment stays local until its lost %s is restored', async (suffix) => {
+  const t = await TieredCluster.start({ configs: { 'local.retention.ms': '20000' } })
+  await t.write(3)
+  await t.cluster.until(() => t.keys('.rsm-manifest').length >= 2)
+  const key = t.keys(suffix)[1]!
+  const object = t.bucket.objects.get(key)!
+  t.bucket.objects.delete(key)
+  await t.pass(30_000)
+  expect(t.log().localStartOffset).toBe(3)
+  expect(await problemsOf(t)).toHaveLength(1)
+  t.bucket.objects.set(key, object)
+  await t.allRemote()
+  expect(await problemsOf(t)).toEqual([])
+})
+
+it('a flipped bit in a transaction index fails the read and the health check until it is repaired', async () => {
+  const t = await TieredCluster.start()
+  const transaction = await t.run(t.kafka.producer({ transactionalId: 't' }).beginTransaction())
+  await t.run(transaction.send(AT.topic, { partition: 0, value: 'aborted' }))
+  await t.run(transaction.abort())
+  const written = await t.write(1)
+  await t.allRemote()
+  const manifest = JSON.parse(String(t.bucket.objects.get(t.keys('.rsm-manifest')[0]!))) as {
+    segmentIndexes: { transaction: { position: number } }
+  }
+  const indexes = t.bucket.objects.get(t.keys('.indexes')[0]!)!
+  const producerIdByte = manifest.segmentIndexes.transaction.position + 9
+  indexes[producerIdByte]! ^= 64
+  await expect(t.read()).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('checksum') }])
+  indexes[producerIdByte]! ^= 64
+  await t.pass(90_000)
+  expect(await t.read()).toEqual(written)
+  expect(await problemsOf(t)).toEqual([])
+})
+
+it('failing uploads make the cluster unhealthy', async () => {
+  const t = await TieredCluster.start()
+  t.bucket.fault = () => 'fail'
+  await t.write(3)
+  await t.pass(3000)
+  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('uploaded') }])
+  t.bucket.heal()
+  await t.allRemote()
+  expect(await problemsOf(t)).toEqual([])
+})
+
+it('a timestamp in the future does not keep an uploaded segment on the disk', async () => {
+  const t = await TieredCluster.start()
+  await t.run(t.producer.send(AT.topic, { value: 'early', timestamp: t.cluster.clock.now() + 3_000_000 }))
+  await t.pass(20_000)
+  expect(t.log().localStartOffset).toBe(1)
+  expect(await t.read()).toEqual(['0:early'])
+})

@@ -1,0 +1,35 @@
+/**
+ * An Ottla extension of AssignReplicasToDirs: a tagged field of a partition with the end of the broker's replica. It
+ * serves the purpose of GetReplicaLogInfo in the unclean recovery of KIP-966. Other controllers ignore it.
+ */
+import type { UnknownTag } from './bytes/unknown-tags.ts'
+
+const REPLICA_LOG_END_TAG = 20_313
+const SIZE = 16
+
+export interface ReplicaLogEnd {
+  /** The partition's epoch when the broker looked. The log cannot change while a leaderless epoch lasts. */
+  readonly currentLeaderEpoch: number
+  /** The leader epoch of the last record. */
+  readonly lastEpoch: number
+  readonly endOffset: number
+}
+
+export function encodeReplicaLogEnd({ currentLeaderEpoch, lastEpoch, endOffset }: ReplicaLogEnd): UnknownTag {
+  const data = Buffer.alloc(SIZE)
+  data.writeInt32BE(currentLeaderEpoch, 0)
+  data.writeInt32BE(lastEpoch, 4)
+  data.writeDoubleBE(endOffset, 8)
+  return { tag: REPLICA_LOG_END_TAG, data }
+}
+
+/** Returns null if the field is absent or malformed. */
+export function decodeReplicaLogEnd(tags: readonly UnknownTag[] | null): ReplicaLogEnd | null {
+  const data = tags?.find(({ tag }) => tag === REPLICA_LOG_END_TAG)?.data
+  if (data?.length !== SIZE) return null
+  return {
+    currentLeaderEpoch: data.readInt32BE(0),
+    lastEpoch: data.readInt32BE(4),
+    endOffset: data.readDoubleBE(8),
+  }
+}
