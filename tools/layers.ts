@@ -108,7 +108,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   backup: {
     level: 4,
     pure: true,
-    imports: below('base', 'protocol', 'client', 'metadata', 'platform'),
+    imports: below('base', 'protocol', 'client', 'metadata', 'platform', 'schema'),
     tests: below('server', 'streams', 'testing'),
   },
   // The registry needs only a client, so it works with every Kafka cluster.

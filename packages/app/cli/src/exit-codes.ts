@@ -1,6 +1,9 @@
 import { CliError } from '@ottla/host/process'
 import type { SchemaError } from '@ottla/schema'
 
+/** The exit code of a check that finds a problem. Other tools for Kafka use the same one. */
+export const UNHEALTHY_EXIT_CODE = 10
+
 /** Exit codes by Kafka error name, as listed in docs/commands.md. The first match wins. */
 const EXIT_CODES: readonly [RegExp, number][] = [
   [/^UNKNOWN_TOPIC_OR_PARTITION$|_NOT_FOUND$/, 3],

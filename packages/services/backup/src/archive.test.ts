@@ -82,3 +82,13 @@ it.each([
   await expect(clock.drive(archive.putIfAbsent('key', Buffer.alloc(1)))).rejects.toThrow('failed')
   expect(put).toHaveBeenCalledTimes(attempts)
 })
+
+it('holds back writes above the bandwidth limit', async () => {
+  const { clock, store } = await setUp()
+  const archive = new Archive(store, clock, 1000)
+  const put = vi.spyOn(store, 'put')
+  const writing = Promise.all(['a', 'b', 'c'].map((key) => archive.put(key, Buffer.alloc(1000))))
+  await clock.runFor(1500)
+  expect(put).toHaveBeenCalledTimes(2)
+  await clock.drive(writing)
+})

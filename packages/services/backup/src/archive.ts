@@ -1,5 +1,5 @@
 /** Reads and writes the objects of a backup, with checksums and retries. */
-import { backoffMs, type Clock, crc32c, type ObjectStore, ObjectStoreError, sleep } from '@ottla/base'
+import { backoffMs, type Clock, crc32c, type ObjectStore, ObjectStoreError, sleep, TokenBucket } from '@ottla/base'
 import { batchMagic, batchNextOffset, nextBatch } from '@ottla/protocol'
 import * as v from 'valibot'
 import { BackupError, type Chunk, FORMAT_VERSION, type Run, zeroPad } from './format.ts'
@@ -10,6 +10,7 @@ const MAX_ATTEMPTS = 6
 const HEAD_KEY = 'backup.json'
 const NEWLINE = 0x0a
 const runKey = (number: number): string => `runs/${zeroPad(number)}.json`
+const checkpointKey = (number: number): string => `checkpoints/${zeroPad(number)}.json`
 
 /** Serializes an object: a line with the format version and checksum, a line with `value`, then `rest`. */
 export function serializeObject(value: object, rest: readonly Buffer[] = []): Buffer {
@@ -26,15 +27,19 @@ export class Archive {
   readonly url: string
   readonly #store: ObjectStore
   readonly #clock: Clock
+  readonly #bandwidth: TokenBucket
 
-  constructor(store: ObjectStore, clock: Clock) {
+  /** `bytesPerSecond` limits the average rate at which chunks are read and written. */
+  constructor(store: ObjectStore, clock: Clock, bytesPerSecond: number = Infinity) {
+    this.#bandwidth = new TokenBucket({ perSecond: bytesPerSecond, burst: bytesPerSecond })
     this.url = store.url
     this.#store = store
     this.#clock = clock
   }
 
-  put(key: string, bytes: Buffer): Promise<void> {
-    return this.#withRetries(() => this.#store.put(key, bytes))
+  async put(key: string, bytes: Buffer): Promise<void> {
+    await this.#throttle(bytes.length)
+    await this.#withRetries(() => this.#store.put(key, bytes))
   }
 
   /** Resolves to false if the key exists, possibly from an earlier attempt of this call whose response was lost. */
@@ -52,16 +57,21 @@ export class Archive {
     return this.#withRetries(() => this.#store.delete(key))
   }
 
-  keys(prefix: string): Promise<string[]> {
+  async keys(prefix: string): Promise<string[]> {
+    return [...(await this.sizes(prefix)).keys()]
+  }
+
+  /** The sizes of the objects under `prefix`, by key. */
+  sizes(prefix: string): Promise<Map<string, number>> {
     return this.#withRetries(async () => {
-      const keys: string[] = []
-      for await (const { key } of this.#store.list(prefix)) keys.push(key)
-      return keys
+      const sizes = new Map<string, number>()
+      for await (const { key, size } of this.#store.list(prefix)) sizes.set(key, size)
+      return sizes
     })
   }
 
   /** The numbers in the keys of a folder, in ascending order. */
-  async numbers(folder: 'runs' | 'keys'): Promise<number[]> {
+  async numbers(folder: 'runs' | 'keys' | 'checkpoints'): Promise<number[]> {
     return (await this.keys(`${folder}/`)).flatMap((key) => /^\w+\/(\d{10})(\.json)?$/.exec(key)?.[1] ?? []).map(Number)
   }
 
@@ -92,6 +102,7 @@ export class Archive {
   /** Resolves to the batches that end after `from`. */
   async chunk({ key, size, from, crc32c: checksum }: Chunk): Promise<Buffer[]> {
     const bytes = await this.#get(key)
+    await this.#throttle(bytes.length)
     if (bytes.length !== size || crc32c(bytes) !== checksum) throw this.damaged(key, 'its checksum is wrong')
     return [...batchesOf(this.batches(key, bytes))].filter((batch) => batchNextOffset(batch, 0) > from)
   }
@@ -117,18 +128,27 @@ export class Archive {
     return value
   }
 
-  /** Reads runs 1 to `last` (default: all). Rejects if there are none. */
-  async runs(last?: number): Promise<Run[]> {
-    const count = last ?? (await this.lastNumber())
-    if (count === 0) throw this.noBackup()
-    const runs: Run[] = []
-    for (let number = 1; number <= count; number++) {
-      const run = await this.run(number)
-      if (run.previous !== (runs.at(-1)?.attempt ?? null))
-        throw this.damaged(runKey(number), 'it belongs to another backup')
-      runs.push(run)
+  /** The number of the oldest run that has not been pruned. */
+  async firstNumber(): Promise<number> {
+    return (await this.numbers('checkpoints')).at(-1) ?? 1
+  }
+
+  /** Reads the retained runs. The first includes the chunks that it inherits. Rejects if there are none. */
+  async runs(): Promise<Run[]> {
+    for (;;) {
+      const first = await this.firstNumber()
+      const [result] = await Promise.allSettled([this.#runsFrom(first)])
+      // A concurrent prune may have deleted some of them.
+      if ((await this.firstNumber()) > first) continue
+      if (result.status === 'rejected') throw result.reason
+      return result.value
     }
-    return runs
+  }
+
+  /** Makes a consolidated run the oldest one. It is read back, because its predecessors are about to be deleted. */
+  async writeCheckpoint(run: Run): Promise<void> {
+    await this.putIfAbsent(checkpointKey(run.number), serializeObject(v.parse(runSchema, run)))
+    await this.runs()
   }
 
   /** Resolves to false if another attempt has already committed this run number. */
@@ -136,6 +156,9 @@ export class Archive {
     // Validate first: one unreadable run would make the whole backup unusable.
     const isNew = await this.putIfAbsent(runKey(run.number), serializeObject(v.parse(runSchema, run)))
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
+    // The number may have been free only because faster runs had used it, and a prune had deleted theirs.
+    if ((await this.firstNumber()) > run.number)
+      throw new BackupError(`newer runs of ${this.url} have superseded run ${run.number}, which is already pruned`)
     await this.put(HEAD_KEY, serializeObject({ run: run.number }))
     return true
   }
@@ -146,6 +169,31 @@ export class Archive {
 
   damaged(key: string, reason: string): BackupError {
     return new BackupError(`${this.url}/${key} is damaged: ${reason}. ${REMEDY}`)
+  }
+
+  async #runsFrom(first: number): Promise<Run[]> {
+    const last = await this.lastNumber()
+    if (last === 0) throw this.noBackup()
+    const runs = [await this.run(first)]
+    if (first > 1) {
+      const { value: checkpoint } = await this.read(checkpointKey(first), runSchema)
+      if (checkpoint.number !== first || checkpoint.attempt !== runs[0]!.attempt)
+        throw this.damaged(checkpointKey(first), 'it belongs to another backup')
+      runs[0] = checkpoint
+    }
+    for (let number = first + 1; number <= last; number++) {
+      const run = await this.run(number)
+      if (run.previous !== runs.at(-1)!.attempt) throw this.damaged(runKey(number), 'it belongs to another backup')
+      runs.push(run)
+    }
+    return runs
+  }
+
+  async #throttle(bytes: number): Promise<void> {
+    const nowMs = this.#clock.monotonic()
+    this.#bandwidth.take(bytes, nowMs)
+    const delayMs = this.#bandwidth.throttleTimeMs(nowMs)
+    if (delayMs > 0) await sleep(this.#clock, delayMs)
   }
 
   async #get(key: string): Promise<Buffer> {

@@ -4,18 +4,19 @@
  * | key | content |
  * | --- | --- |
  * | `runs/N.json` | what run N has added, and the state of the cluster. The run counts from the moment this exists |
- * | `records/N-ATTEMPT/TOPIC/PARTITION/OFFSET` | a chunk: batches as Fetch returns them. See `topicFolder` |
+ * | `records/N-ATTEMPT/TOPIC/PARTITION/OFFSET-CRC` | a chunk: batches as Fetch returns them. See `topicFolder` |
+ * | `checkpoints/N.json` | run N with the chunks that it inherits. The runs before the highest N have been pruned |
  * | `keys/N` | generation N of the keyring: a header, then one line of JSON per encryption key. Only the highest N counts |
  * | `backup.json` | a run that must exist, so that the loss of the last one is noticed |
  */
-import type { Acl, CommittedOffset } from '@ottla/client'
+import type { Acl, CommittedOffset, Quota } from '@ottla/client'
 
 export class BackupError extends Error {
   override readonly name = 'BackupError'
 }
 
-/** Format 2 introduced the keyring. Objects of format 1 remain readable. */
-export const FORMAT_VERSION = 2
+/** Format 2 introduced the keyring, and 3 checkpoints, settings and incomplete runs. Older objects remain readable. */
+export const FORMAT_VERSION = 3
 
 export interface OpenTransaction {
   /** An int64 in decimal. */
@@ -64,6 +65,8 @@ export interface SavedPartition {
   readonly lastBatch: string | null
   readonly open: readonly OpenTransaction[]
   readonly chunks: readonly Chunk[]
+  /** Why the run could not read the partition. It then has the state of the previous run, or is empty. */
+  readonly unavailable?: string | undefined
 }
 
 export interface TopicSettings {
@@ -83,6 +86,15 @@ export interface SavedGroup {
   readonly offsets: readonly CommittedOffset[]
 }
 
+export interface ClusterSettings {
+  readonly quotas: readonly Quota[]
+  readonly groupConfigs: readonly { readonly groupId: string; readonly configs: Readonly<Record<string, string>> }[]
+  /** The names of the SCRAM users. */
+  readonly users: readonly string[]
+  /** Names the mirrors and cluster-wide broker configs, so that a restore can report them. */
+  readonly uncopied: readonly string[]
+}
+
 export interface Run {
   readonly number: number
   /** A random id. `previous` is the id of the preceding run. */
@@ -96,7 +108,11 @@ export interface Run {
   /** The groups whose offsets are not in the copy of `__consumer_offsets`. */
   readonly groups: readonly SavedGroup[]
   readonly acls: readonly Record<keyof Acl, string>[]
+  /** Absent with `--no-settings`, and before format 3. */
+  readonly settings?: ClusterSettings | undefined
   readonly warnings: readonly string[]
+  /** What the run could not copy, apart from unavailable partitions. Absent before format 3. */
+  readonly problems?: readonly string[] | undefined
 }
 
 /** A record of a key topic. `key` and `value` are its bytes, decoded as Latin-1. */

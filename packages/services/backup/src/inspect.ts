@@ -5,9 +5,10 @@ import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { isCrcValid } from '@ottla/protocol'
 import { Archive } from './archive.ts'
 import { BackupError, type Chunk, type Run } from './format.ts'
+import { chunksOf, consolidate, describeUnavailable } from './history.ts'
 import { keyringWarnings } from './keys/keyring.ts'
 import { readKeyring } from './keys/storage.ts'
-import { CONCURRENCY, type Observer, startStep, sum } from './work.ts'
+import { CONCURRENCY, startStep, sum, type TransferOptions } from './work.ts'
 
 export interface RunSummary {
   readonly run: number
@@ -16,20 +17,20 @@ export interface RunSummary {
   readonly clusterId: string
   /** Excludes encryption key topics. */
   readonly topics: number
-  /** The objects and bytes that this run added. */
+  /** The objects and bytes that this run added. The oldest run includes those that it inherited from pruned runs. */
   readonly objects: number
   readonly bytes: number
   readonly warnings: readonly string[]
+  /** What the run could not copy or check. Empty if it is complete. */
+  readonly problems: readonly string[]
 }
-
-const chunksOf = ({ topics }: Run): Chunk[] =>
-  topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks))
 
 export function summarizeRun(run: Run): RunSummary {
   const { number, atMs, clusterId, warnings } = run
   const sizes = chunksOf(run).map(({ size }) => size)
   const topics = run.topics.filter(({ name }) => name !== GROUP_TOPIC).length
-  return { run: number, atMs, clusterId, topics, objects: sizes.length, bytes: sum(sizes), warnings }
+  const problems = [...(run.problems ?? []), ...describeUnavailable(run.topics)]
+  return { run: number, atMs, clusterId, topics, objects: sizes.length, bytes: sum(sizes), warnings, problems }
 }
 
 /** The runs of a backup, oldest first. Rejects with a BackupError if there is none, or one is missing or damaged. */
@@ -44,9 +45,9 @@ export async function listBackup(store: ObjectStore, clock: Clock): Promise<RunS
 export async function verifyBackup(
   store: ObjectStore,
   clock: Clock,
-  observer: Observer = {},
+  options: TransferOptions = {},
 ): Promise<{ runs: RunSummary[]; problems: string[] }> {
-  const archive = new Archive(store, clock)
+  const archive = new Archive(store, clock, options.bytesPerSecond)
   const runs = await archive.runs()
   const problems: string[] = []
   const recordProblem = (error: unknown): void => {
@@ -54,17 +55,19 @@ export async function verifyBackup(
     problems.push(error.message)
   }
   try {
-    for (const warning of keyringWarnings(await readKeyring(archive, runs.at(-1)!))) observer.onWarning?.(warning)
+    // Throws if a run continues a partition that its predecessor lacks.
+    consolidate(runs)
+    for (const warning of keyringWarnings(await readKeyring(archive, runs.at(-1)!))) options.onWarning?.(warning)
   } catch (error) {
     recordProblem(error)
   }
   if ((await archive.numbers('keys')).length > 1) {
-    observer.onWarning?.(
+    options.onWarning?.(
       `${archive.url}/keys has an older generation of the keyring, which may hold erased keys. The next run deletes it`,
     )
   }
   const chunks = runs.flatMap(chunksOf)
-  const advance = startStep(observer, 'bytes', sum(chunks.map(({ size }) => size)))
+  const advance = startStep(options, 'bytes', sum(chunks.map(({ size }) => size)))
   const check = async (chunk: Chunk): Promise<void> => {
     for (const batch of await archive.chunk(chunk)) {
       if (!isCrcValid(batch, 0, batch.length)) throw archive.damaged(chunk.key, 'a batch has a wrong checksum')
@@ -74,5 +77,8 @@ export async function verifyBackup(
     await check(chunk).catch(recordProblem)
     advance(chunk.size)
   })
+  // Chunks that a concurrent prune has deleted are not damage.
+  if (problems.length > 0 && (await archive.firstNumber()) > runs[0]!.number)
+    return await verifyBackup(store, clock, options)
   return { runs: runs.map(summarizeRun), problems: problems.sort() }
 }

@@ -32,6 +32,7 @@ const partition = v.strictObject({
   lastBatch: v.nullable(v.string()),
   open: v.array(open),
   chunks: v.array(chunk),
+  unavailable: v.optional(v.string()),
 })
 
 const topicFields = { name: topicName, id: v.string(), replicas: count, configs: v.record(v.string(), v.string()) }
@@ -53,6 +54,15 @@ const acl = v.strictObject({
   permission: v.string(),
 })
 
+const settings = v.strictObject({
+  quotas: v.array(
+    v.strictObject({ entity: v.record(v.string(), v.nullable(v.string())), values: v.record(v.string(), v.number()) }),
+  ),
+  groupConfigs: v.array(v.strictObject({ groupId: v.string(), configs: v.record(v.string(), v.string()) })),
+  users: v.array(v.string()),
+  uncopied: v.array(v.string()),
+})
+
 export const runSchema: v.GenericSchema<unknown, Run> = v.strictObject({
   number: count,
   attempt: v.string(),
@@ -63,7 +73,9 @@ export const runSchema: v.GenericSchema<unknown, Run> = v.strictObject({
   topics: v.array(topic),
   groups: v.array(group),
   acls: v.array(acl),
+  settings: v.optional(settings),
   warnings: v.array(v.string()),
+  problems: v.optional(v.array(v.string())),
 })
 
 export const headSchema: v.GenericSchema<unknown, { run: number }> = v.strictObject({ run: count })

@@ -2,13 +2,14 @@
 
 import { sleep } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
-import type { ConfigEntry, Kafka, TopicPartition } from '@ottla/client'
+import { type ConfigEntry, type Kafka, partial, type TopicPartition } from '@ottla/client'
 import { fetchBatches, wholeBatches } from '@ottla/client/internal'
 import { batchNextOffset, isCrcValid } from '@ottla/protocol'
 import { hasCode } from './archive.ts'
 import { BackupError, type TopicSettings } from './format.ts'
 import { batchesOf, partitionName } from './work.ts'
 
+export const READ_OPTIONS = { totalTimeoutMs: 60_000 }
 const FETCH_BYTES = 4 << 20
 const MAX_EMPTY_FETCHES = 300
 const EMPTY_FETCH_BACKOFF_MS = 200
@@ -16,6 +17,9 @@ const EMPTY_FETCH_BACKOFF_MS = 200
 const ALWAYS_SAVED_CONFIGS = /^(cleanup\.policy|retention\.(ms|bytes)|delete\.retention\.ms)$/
 /** These depend on the deployment, so they are saved only if the topic overrides them. */
 const DEPLOYMENT_CONFIGS = /^(min\.insync\.replicas|unclean\.|flush\.|remote\.|local\.retention\.)/
+
+/** The log no longer contains records that this run has seen. */
+export class LogTruncatedError extends BackupError {}
 
 export interface SourceTopic extends TopicSettings {
   readonly partitions: readonly TopicPartition[]
@@ -31,20 +35,26 @@ export async function sourceTopics(
   const listed = all.filter(
     ({ name, isInternal }) => topicPolicy(name).backup !== 'never' && isIncluded(name, isInternal),
   )
-  const described = await kafka.admin().configs.describe(listed.map(({ name }) => ({ type: 'topic', name })))
-  const entries = new Map(described.map((one) => [one.name, one.entries]))
-  return listed.map(({ name, id, partitions }) => ({
-    name,
-    id,
-    replicas: partitions[0]?.replicas.length ?? 1,
-    configs: Object.fromEntries(
-      entries
-        .get(name)!
-        .filter(isSaved)
-        .map((entry) => [entry.name, entry.value!]),
-    ),
-    partitions: partitions.map((_, partition) => ({ topic: name, partition })),
-  }))
+  const { succeeded, failed } = await partial(
+    kafka.admin().configs.describe(listed.map(({ name }) => ({ type: 'topic', name }))),
+  )
+  // A topic may have been deleted since it was listed.
+  for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  const entries = new Map(succeeded.map((one) => [one.name, one.entries]))
+  return listed
+    .filter(({ name }) => entries.has(name))
+    .map(({ name, id, partitions }) => ({
+      name,
+      id,
+      replicas: partitions[0]?.replicas.length ?? 1,
+      configs: Object.fromEntries(
+        entries
+          .get(name)!
+          .filter(isSaved)
+          .map((entry) => [entry.name, entry.value!]),
+      ),
+      partitions: partitions.map((_, partition) => ({ topic: name, partition })),
+    }))
 }
 
 function isSaved({ name, value, source }: ConfigEntry): boolean {
@@ -79,6 +89,7 @@ export async function fetchFrom(
   },
 ): Promise<Buffer[]> {
   const { offset, maxBytes = FETCH_BYTES } = range
+  let highWatermark = range.end
   for (let tries = 0; tries < MAX_EMPTY_FETCHES; tries++) {
     const { bytes, end } = await fetchBatches(kafka.engine, at, offset, maxBytes).catch((cause: unknown) => {
       if (!hasCode(cause, 'CORRUPT_MESSAGE')) throw cause
@@ -89,12 +100,12 @@ export async function fetchFrom(
     })
     const batches = verifyBatches(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
     if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return batches
+    highWatermark = end
     // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.
     await sleep(kafka.engine.world.clock, EMPTY_FETCH_BACKOFF_MS)
   }
-  throw new BackupError(
-    `partition ${partitionName(at)} ends at ${range.end}, but returns no records from offset ${offset} on`,
-  )
+  const message = `partition ${partitionName(at)} ends at ${range.end}, but returns no records from offset ${offset} on`
+  throw highWatermark < range.end ? new LogTruncatedError(message) : new BackupError(message)
 }
 
 function verifyBatches(at: TopicPartition, bytes: Buffer): Buffer[] {

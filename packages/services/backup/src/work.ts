@@ -8,6 +8,11 @@ export interface Observer {
   readonly onWarning?: (text: string) => void
 }
 
+export interface TransferOptions extends Observer {
+  /** Limits the average rate at which records are written to or read from the store. Default: unlimited. */
+  readonly bytesPerSecond?: number | undefined
+}
+
 /** How many partitions, groups or objects are processed at a time. */
 export const CONCURRENCY = 8
 

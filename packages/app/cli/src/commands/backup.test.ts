@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
 import { startWorker } from '@ottla/host/test-support'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it } from 'vitest'
@@ -85,4 +86,89 @@ it('restores into a cluster with an audit log, unless the backup has a topic of 
   expect((await run('backup', 'restore', url, '-b', same.bootstrapServers)).err).toContain('ottla.audit.topic')
   expect((await run('backup', 'restore', url, '-b', target.bootstrapServers)).err).toMatch(/^Restored /)
   expect((await events('audit', target.bootstrapServers)).out).toContain('empty')
+})
+
+it('restores a sink as stopped, and it resumes on request', { tags: 'long' }, async () => {
+  const [url, file] = [join(scratchDir(), 'backup'), join(scratchDir(), 'out.txt')]
+  {
+    await using source = await startKafka({ connect: true, topics: ['lines'] })
+    const converter = 'value.converter=org.apache.kafka.connect.storage.StringConverter'
+    await output(
+      'connect',
+      'create',
+      'archive',
+      'connector.class=FileStreamSink',
+      `file=${file}`,
+      'topics=lines',
+      converter,
+      '-u',
+      source.connectUrl,
+    )
+    await output('backup', 'create', url, '-b', source.bootstrapServers)
+  }
+  await using target = await startKafka()
+  const { err } = await run('backup', 'restore', url, '-b', target.bootstrapServers)
+  expect(err).toMatch(/stopped: archive\..*ottla connect resume/s)
+  await using kafka = new Kafka({ brokers: target.brokers })
+  await kafka.producer().send('lines', { value: 'new' })
+  const worker = await startWorker({ brokers: target.brokers, logger: 'error' }, {})
+  try {
+    const status = async (): Promise<unknown> => (await fetch(`${worker.url}/connectors/archive/status`)).json()
+    await expect.poll(status, LONG_TIMEOUT).toMatchObject({ connector: { state: 'STOPPED' }, tasks: [] })
+    expect(readFileSync(file, 'utf8')).toBe('')
+    await output('connect', 'resume', 'archive', '-u', worker.url)
+    await expect.poll(() => readFileSync(file, 'utf8'), LONG_TIMEOUT).toBe('new\n')
+  } finally {
+    await worker.close()
+  }
+})
+
+it('prunes, checks the schema ids of a single topic, and exits with 10 if a restore is incomplete', {
+  tags: 'long',
+}, async () => {
+  const [url, schema] = [join(scratchDir(), 'backup'), join(scratchDir(), 'order.avsc')]
+  await using source = await startKafka({ registry: true, topics: ['orders'] })
+  await using other = await startKafka({ registry: true })
+  for (const [cluster, name] of [
+    [source, 'amount'],
+    [other, 'account'],
+  ] as const) {
+    writeFileSync(schema, JSON.stringify({ type: 'record', name: 'Order', fields: [{ name, type: 'long' }] }))
+    await output('schema', 'register', 'orders-value', schema, '-r', cluster.registryUrl)
+  }
+  await using kafka = new Kafka({ brokers: source.brokers })
+  await kafka.producer().send('orders', { value: Buffer.from([0, 0, 0, 0, 1, 14]) })
+  await kafka.admin().users.setPassword('ada', { password: 'secret' })
+  for (let count = 0; count < 2; count++)
+    await output('backup', 'create', url, '--throttle', '10MB/s', '-b', source.bootstrapServers)
+  expect((await run('backup', 'prune', url, '--keep-last', '1', '--dry-run')).err).toMatch(
+    /1 run.*Nothing was changed/s,
+  )
+  expect((await run('backup', 'prune', url, '--keep-last', '1', '--yes')).err).toContain('Pruned 1 run')
+
+  const restoreCopy = (brokers: string) =>
+    run('backup', 'restore', url, '--topic', 'orders', '--as', 'copy', '-b', brokers)
+  expect((await restoreCopy(other.bootstrapServers)).err).toContain('another schema in this cluster: 1.')
+  expect(await output('topic', 'list', '-b', other.bootstrapServers)).not.toContain('copy')
+  expect(await restoreCopy(source.bootstrapServers)).toMatchObject({ code: 0 })
+  expect(
+    await output(
+      'consume',
+      'copy',
+      '-o',
+      'beginning',
+      '-e',
+      '-b',
+      source.bootstrapServers,
+      '--registry',
+      source.registryUrl,
+    ),
+  ).toContain('"amount":7')
+
+  await using empty = await startKafka()
+  const { code, err } = await run('backup', 'restore', url, '-b', empty.bootstrapServers)
+  expect([code, err]).toEqual([10, expect.stringMatching(/incomplete.*SCRAM users.*ada/s)])
+  await using restored = new Kafka({ brokers: empty.brokers })
+  await restored.admin().users.setPassword('ada', { password: 'new' })
+  expect((await run('backup', 'restore', url, '-b', empty.bootstrapServers)).code).toBe(0)
 })

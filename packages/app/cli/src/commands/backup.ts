@@ -8,10 +8,13 @@ import {
   listBackup,
   listBackupKeys,
   type Observer,
+  type PrunePlan,
+  pruneBackup,
   restoreBackup,
+  restoreTopic,
   verifyBackup,
 } from '@ottla/backup'
-import { type ObjectStore, ObjectStoreError } from '@ottla/base'
+import { type ObjectStore, ObjectStoreError, parseDuration, parseSize } from '@ottla/base'
 import { nodeWorld } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { checkObjectStore, hasConditionalWrites, openObjectStore } from '@ottla/object-store'
@@ -22,6 +25,8 @@ import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { parseTime } from '../client/offset-position.ts'
 import { type Columns, note, type OutputOptions, pluralize, printRows, table, withOutput } from '../client/print.ts'
 import { formatCompact, Progress } from '../client/progress.ts'
+import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
+import { withUsageErrors } from '../input/key-values.ts'
 
 const URL_HELP = 's3://bucket/prefix, or a folder'
 const iso = (ms: number): string => new Date(ms).toISOString()
@@ -34,21 +39,37 @@ const KEY_COLUMNS: Columns<KeySummary> = {
   NAME: (row) => JSON.stringify(row.name),
 }
 
-interface RestoreOptions extends ClusterOptions {
-  readonly at?: string
-  readonly keyGeneration?: number
+const THROTTLE = ['--throttle <size>', 'the maximum bytes per second, such as 50MB', parseRate] as const
+const NO_SETTINGS = ['--no-settings', 'leaves out client quotas, group configs and the check of users'] as const
+
+interface TransferOptions extends ClusterOptions {
+  readonly throttle?: number
   readonly acls: boolean
+  readonly settings: boolean
+}
+
+interface RestoreOptions extends TransferOptions {
+  readonly at?: string
+  readonly exact?: boolean
+  readonly keyGeneration?: number
   readonly retention: boolean
+  readonly topic?: string
+  readonly as?: string
+  readonly schemasTopic?: string
+  readonly schemaCheck: boolean
 }
 
 const HELP = `
-The source is any Kafka. The target of a restore is an empty Ottla cluster. For another server with the interface of
-S3, add ?endpoint=https://host to the URL. The credentials are found as in AWS's tools.
+The source is any Kafka. The target of a restore is an Ottla cluster, which must be empty unless you use --topic. For
+an S3-compatible server, add ?endpoint=https://host to the URL. The credentials are found as in AWS's tools.
+Exit code 10 means that the command finished, but something is missing or could not be checked.
 
 Examples:
   ottla backup create s3://backups/prod -b kafka-1:9092
   ottla backup verify s3://backups/prod
-  ottla backup restore s3://backups/prod --at 2026-02-14T08:00:00Z -b new-1:9092`
+  ottla backup prune s3://backups/prod --keep-within 30d --dry-run
+  ottla backup restore s3://backups/prod --at 2026-02-14T08:00:00Z -b new-1:9092
+  ottla backup restore s3://backups/prod --topic orders --as orders-restored -b kafka-1:9092`
 
 export function backup(command: Command): void {
   command.description('copies of a cluster in a bucket or folder').addHelpText('after', HELP)
@@ -57,40 +78,36 @@ export function backup(command: Command): void {
 
   withCluster(withUrl('create', 'copies what is new since the last run'))
     .option('--exclude <regex>', 'leaves out the topics whose whole name matches')
+    .option(...THROTTLE)
     .option('--no-acls', 'leaves out the ACLs')
+    .option(...NO_SETTINGS)
     .option('--no-note', 'does not write the time of the backup to the topic _ottla_backups')
-    .action(async (url: string, options: ClusterOptions & { exclude?: string; acls: boolean; note: boolean }) => {
-      const { run, atMs, topics, bytes } = await withStore(url, true, (store, observer) =>
-        withKafka(options, (kafka) => createBackup(kafka, store, { ...options, ...observer })),
-      )
-      note(
-        `Run ${run} has ${pluralize(topics, 'topic')} as of ${iso(atMs)}. It has added ${formatCompact(bytes)} bytes.`,
-      )
-    })
+    .action(create)
 
-  withCluster(withUrl('restore', 'fills an empty cluster, or goes on with a restore that has stopped'))
+  withCluster(withUrl('restore', 'restores a cluster or one topic, or resumes an interrupted restore'))
     .option('--at <time>', 'the point in time, such as 2026-02-14T08:00:00Z (default: that of the last run)')
+    .option('--exact', 'restores nothing if the backup may lack records of that time')
+    .option('--topic <name>', 'restores only this topic, into a cluster that may be in use')
+    .option('--as <name>', 'with --topic: the name of the restored topic')
+    .option('--schemas-topic <name>', 'with --topic: the topic of the Schema Registry (default: _schemas)')
+    .option('--no-schema-check', 'with --topic: does not compare schema ids with those of the cluster')
     .option('--key-generation <n>', 'restores the encryption keys of this generation, even deleted ones', Number)
+    .option(...THROTTLE)
     .option('--no-acls', 'leaves out the ACLs')
+    .option(...NO_SETTINGS)
     .option('--no-retention', 'gives all topics an unlimited retention, so that old records stay')
-    .action(async (url: string, options: RestoreOptions) => {
-      const targetMs = options.at === undefined ? undefined : parseTime(options.at, Date.now()).getTime()
-      const { atMs, topics, wasComplete } = await withStore(url, false, (store, observer) =>
-        withKafka(options, (kafka) => restoreBackup(kafka, store, { ...options, atMs: targetMs, ...observer })),
-      )
-      const what = `${pluralize(topics, 'topic')} as of ${iso(atMs)}`
-      note(wasComplete ? `Nothing was changed: an earlier restore has restored ${what}.` : `Restored ${what}.`)
-    })
+    .action(restore)
 
-  withUrl('verify', 'reads all objects, and checks their checksums').action(async (url: string) => {
-    const { runs, problems } = await withStore(url, false, (store, observer) =>
-      verifyBackup(store, nodeWorld({}).clock, observer),
-    )
-    for (const problem of problems) note(problem)
-    if (problems.length > 0)
-      throw new CliError(`the backup has ${pluralize(problems.length, 'damaged or missing object')}`)
-    note(`The backup is whole: ${pluralize(runs.length, 'run')}, up to ${iso(runs.at(-1)!.atMs)}.`)
-  })
+  withUrl('verify', 'reads all objects, and checks their checksums')
+    .option(...THROTTLE)
+    .action(verify)
+
+  withUrl('prune', 'deletes old runs, and the records that only they need')
+    .option('--keep-last <n>', 'retains this many of the most recent runs', Number)
+    .option('--keep-within <duration>', 'keeps this period before the last run restorable, such as 30d')
+    .option('--dry-run', 'only show what would happen')
+    .option('-y, --yes', 'do not ask')
+    .action(prune)
 
   withOutput(withUrl('list', 'shows the runs').alias('ls')).action(async (url: string, { output }: OutputOptions) => {
     printRows(await withStore(url, false, (store) => listBackup(store, nodeWorld({}).clock)), output, {
@@ -99,18 +116,103 @@ export function backup(command: Command): void {
       TOPICS: (row) => row.topics,
       'NEW OBJECTS': (row) => row.objects,
       'NEW BYTES': (row) => row.bytes,
+      STATUS: (row) => (row.problems.length === 0 ? 'complete' : 'incomplete'),
       WARNINGS: (row) => row.warnings.length,
     })
   })
 
   addKeyCommands(withUrl)
 
-  withCluster(command.command('cancel').description('deletes the topics of a restore that is not complete')).action(
-    async (options: ClusterOptions) => {
-      const names = await withKafka(options, cancelRestore).catch(asCliError)
+  withCluster(command.command('cancel').description('deletes the topics of a restore that is not complete'))
+    .option('--topic <name>', 'cancels only the restore that writes to this topic')
+    .action(async (options: ClusterOptions & { topic?: string }) => {
+      const names = await withKafka(options, (kafka) => cancelRestore(kafka, options.topic)).catch(asCliError)
       note(names.length === 0 ? 'No restore is unfinished.' : `Deleted ${pluralize(names.length, 'topic')}.`)
-    },
+    })
+}
+
+async function create(url: string, options: TransferOptions & { exclude?: string; note: boolean }): Promise<void> {
+  const { run, atMs, topics, bytes, problems } = await withStore(url, true, (store, observer) =>
+    withKafka(options, (kafka) =>
+      createBackup(kafka, store, { ...options, bytesPerSecond: options.throttle, ...observer }),
+    ),
   )
+  note(`Run ${run} has ${pluralize(topics, 'topic')} as of ${iso(atMs)}. It has added ${formatCompact(bytes)} bytes.`)
+  failIfIncomplete(`run ${run} is stored, but incomplete`, problems)
+}
+
+async function restore(url: string, options: RestoreOptions): Promise<void> {
+  const { topic } = options
+  if (topic === undefined && (options.as !== undefined || options.schemasTopic !== undefined || !options.schemaCheck))
+    throw new CliError('--as, --schemas-topic and --no-schema-check require --topic', { exitCode: 2 })
+  if (topic !== undefined && options.keyGeneration !== undefined)
+    throw new CliError('--topic restores no encryption keys, so it cannot be used with --key-generation', {
+      exitCode: 2,
+    })
+  const atMs = options.at === undefined ? undefined : parseTime(options.at, Date.now()).getTime()
+  const result = await withStore(url, false, (store, observer) => {
+    const common = { ...options, atMs, bytesPerSecond: options.throttle, ...observer }
+    return withKafka(options, (kafka) =>
+      topic === undefined ? restoreBackup(kafka, store, common) : restoreTopic(kafka, store, { ...common, topic }),
+    )
+  })
+  if (result.stoppedSinks.length > 0) {
+    note(`These sink connectors are stopped: ${result.stoppedSinks.join(', ')}.`)
+    note(
+      'Their destinations may hold the only copy of newer records. Save those or choose a new destination, then run: ottla connect resume NAME',
+    )
+  }
+  const what = `${pluralize(result.topics, 'topic')} as of ${iso(result.atMs)}`
+  failIfIncomplete(`the restore of ${what} has finished, but is incomplete`, result.problems)
+  if (result.wasComplete) note(`Nothing was changed: an earlier restore has restored ${what}.`)
+  else if (result.uncertainties.length > 0)
+    note(`The restore of ${what} has finished, but may not be exact. See the warnings above.`)
+  else note(`Restored ${what}.`)
+}
+
+async function verify(url: string, { throttle }: { throttle?: number }): Promise<void> {
+  const { runs, problems } = await withStore(url, false, (store, observer) =>
+    verifyBackup(store, nodeWorld({}).clock, { bytesPerSecond: throttle, ...observer }),
+  )
+  for (const problem of problems) note(problem)
+  if (problems.length > 0)
+    throw new CliError(`the backup has ${pluralize(problems.length, 'damaged or missing object')}`)
+  const last = runs.at(-1)!
+  const incomplete = runs.slice(0, -1).filter((run) => run.problems.length > 0)
+  for (const run of incomplete) note(`Warning: run ${run.run} is incomplete: ${run.problems.join('; ')}.`)
+  failIfIncomplete('all objects are intact, but the last run is incomplete', last.problems)
+  const verdict =
+    incomplete.length === 0 ? 'The backup is whole' : 'All objects are intact, and the last run is complete'
+  note(`${verdict}: ${pluralize(runs.length, 'run')}, up to ${iso(last.atMs)}.`)
+}
+
+async function prune(url: string, options: ConfirmOptions & { keepLast?: number; keepWithin?: string }): Promise<void> {
+  const { keepLast, keepWithin, dryRun = false } = options
+  const keepWithinMs = keepWithin === undefined ? undefined : withUsageErrors(() => parseDuration(keepWithin))
+  const confirm = ({ runs, objects, bytes, earliestMs, expiredTopics }: PrunePlan): Promise<boolean> => {
+    note(
+      `To delete: ${pluralize(runs, 'run')}, ${pluralize(objects, 'object')}, ${formatCompact(bytes)} bytes. The oldest remaining run is from ${iso(earliestMs)}.`,
+    )
+    if (expiredTopics.length > 0)
+      note(`This includes the last copy of these deleted, recreated or excluded topics: ${expiredTopics.join(', ')}.`)
+    return confirmChange('Earlier times can no longer be restored', options)
+  }
+  const { runs, objects } = await withStore(url, !dryRun, (store, observer) =>
+    pruneBackup(store, nodeWorld({}).clock, { keepLast, keepWithinMs, confirm, ...observer }),
+  )
+  if (objects === 0) note('Nothing to prune.')
+  else if (!dryRun) note(`Pruned ${pluralize(runs, 'run')}.`)
+}
+
+function failIfIncomplete(summary: string, problems: readonly string[]): void {
+  if (problems.length > 0)
+    throw new CliError([`${summary}:`, ...problems].join('\n  '), { exitCode: UNHEALTHY_EXIT_CODE })
+}
+
+function parseRate(text: string): number {
+  const bytesPerSecond = withUsageErrors(() => parseSize(text.replace(/\/s$/, '')))
+  if (bytesPerSecond > 0) return bytesPerSecond
+  throw new CliError('--throttle must be greater than 0', { exitCode: 2 })
 }
 
 function addKeyCommands(withUrl: (name: string, description: string) => Command): void {

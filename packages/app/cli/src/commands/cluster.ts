@@ -1,4 +1,5 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
+
 import { formatAddress } from '@ottla/base'
 import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { checkHealth, type HealthProblem } from '@ottla/client/internal'
@@ -6,6 +7,7 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { formatDuration, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
+import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUnclean } from './cluster-elect.ts'
 import { addDrain, addRebalance } from './cluster-moves.ts'
@@ -86,8 +88,6 @@ async function fetchLogBytes(kafka: Kafka, brokerId: number): Promise<number | n
     throw error
   }
 }
-
-const UNHEALTHY_EXIT_CODE = 10
 
 /** A broker that hangs must not hold up the check for the usual 30 s. */
 const SHORT_TIMEOUT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const

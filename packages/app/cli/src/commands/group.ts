@@ -1,4 +1,5 @@
 /** `ottla group`: consumer groups, their lag and their offsets. */
+
 import { type GroupMember, type Kafka, type PartitionLag, partial, type ResetTarget } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
@@ -7,6 +8,7 @@ import { confirm } from '../client/confirm.ts'
 import { durationOf, POSITION_HELP, parsePosition } from '../client/offset-position.ts'
 import { formatDuration, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
 import { withGroupSuggestions, withTopicSuggestions } from '../client/suggest.ts'
+import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
 
 export function group(command: Command): void {
@@ -121,9 +123,6 @@ interface GroupLag {
   readonly lag: number
   readonly lagMs: number | null
 }
-
-/** The exit code of a check that finds a problem. Other tools for Kafka use the same one. */
-const UNHEALTHY_EXIT_CODE = 10
 
 /** Defines `ottla group lag` and its short form `ottla lag`. */
 export function addLag(command: Command): void {

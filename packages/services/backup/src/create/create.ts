@@ -6,17 +6,24 @@ import { committedOffsets, fetchBatches } from '@ottla/client/internal'
 import { reportBackup } from '@ottla/platform'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError, type Run, type SavedGroup, zeroPad } from '../format.ts'
+import { chunksOf } from '../history.ts'
 import { type RunSummary, summarizeRun } from '../inspect.ts'
 import { backUpKeys } from '../keys/operations.ts'
 import { readClusterKeys } from '../keys/topics.ts'
-import { CONCURRENCY, type Observer } from '../work.ts'
+import { Report } from '../report.ts'
+import { isClusterRestore } from '../restore/marks.ts'
+import { readSettings } from '../settings.ts'
+import { CONCURRENCY, type TransferOptions } from '../work.ts'
+import { isUnavailable } from './availability.ts'
 import { RecordsBackup } from './records.ts'
 
-export interface CreateOptions extends Observer {
+export interface CreateOptions extends TransferOptions {
   /** An RE2 pattern for the full names of topics to exclude. Encryption key topics are never excluded. */
   readonly exclude?: string | undefined
   /** Default true. */
   readonly acls?: boolean
+  /** Client quotas, group configs and the names of users. Default true. */
+  readonly settings?: boolean
   /** Writes the time of the backup to the topic `_ottla_backups`. Default true. */
   readonly note?: boolean
   /** A chunk ends with the batch that reaches this size. Default 8 MiB. */
@@ -25,11 +32,12 @@ export interface CreateOptions extends Observer {
 
 /**
  * Adds a run to the backup in `store`, with the changes since the previous run. Rejects with a BackupError, an
- * ObjectStoreError or a KafkaError. A run that fails leaves the earlier runs as they are.
+ * ObjectStoreError or a KafkaError. A run that fails leaves the earlier runs as they are. A run that could not read
+ * everything is still committed, and names what it lacks in `problems`.
  */
 export async function createBackup(kafka: Kafka, store: ObjectStore, options: CreateOptions = {}): Promise<RunSummary> {
   const { clock, cryptography, random } = kafka.engine.world
-  const archive = new Archive(store, clock)
+  const archive = new Archive(store, clock, options.bytesPerSecond)
   const excluded = new Pattern(options.exclude ?? '')
   const { clusterId } = await kafka.admin().cluster.describe()
   const number = (await archive.lastNumber()) + 1
@@ -38,16 +46,11 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     const clusters = `a backup of the cluster ${previous.clusterId}, and this is ${clusterId}`
     throw new BackupError(`${archive.url} has ${clusters}. Use another prefix`)
   }
-  const { topicStates } = await kafka.admin().mirrors.stored().catch(ignoreUnreadableMarks)
-  if ([...topicStates.values()].some((mark) => mark.isRestore && mark.writableTopicId === undefined)) {
-    throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')
-  }
-  const warnings: string[] = []
-  const warn = (text: string): void => {
-    if (warnings.includes(text)) return
-    warnings.push(text)
-    options.onWarning?.(text)
-  }
+  const restoring = await topicsBeingRestored(kafka)
+  const report = new Report(options)
+  const { warn } = report
+  for (const name of restoring) warn(`topic ${name} is being restored, and is not part of this run`)
+  const settings = options.settings === false ? undefined : await readSettings(kafka, report)
   const acls = options.acls === false ? [] : await readAcls(kafka)
   const hasOffsetsLog = await canReadOffsetsLog(kafka)
   const attempt = random.bytes(8).toString('hex')
@@ -56,15 +59,19 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     { kafka, archive, prefix, chunkBytes: options.chunkBytes ?? 8 << 20, warn },
     previous,
     (name, isInternal) =>
-      name === GROUP_TOPIC ? hasOffsetsLog : !isInternal && !isKeyTopic(name) && !excluded.matches(name),
+      name === GROUP_TOPIC
+        ? hasOffsetsLog
+        : !isInternal && !isKeyTopic(name) && !excluded.matches(name) && !restoring.has(name),
     options,
-  ).run(() => readGroupOffsets(kafka, hasOffsetsLog, warn))
+  ).run(() => readGroupOffsets(kafka, hasOffsetsLog, report))
   if (records.topics.every(({ name }) => name === GROUP_TOPIC)) {
     warn('the backup has no topic. The cluster has none, or this user may not see them')
   }
   // Keys are copied after the records, so that every copied record can be decrypted.
   const keys = await backUpKeys(archive, previous ?? { clusterId, keys: 0 }, () => readClusterKeys(kafka), cryptography)
   for (const warning of keys.warnings) warn(warning)
+  for (const name of keys.keyring.hiddenTopics)
+    report.problems.add(`topic ${name} could not be checked for encryption keys`)
   const run: Run = {
     number,
     attempt,
@@ -73,7 +80,9 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     keys: keys.keyring.generation,
     ...records,
     acls,
-    warnings,
+    settings,
+    warnings: [...report.warnings],
+    problems: [...report.problems],
   }
   if (!(await archive.commit(run))) {
     await removeOrphanedChunks(archive, await archive.run(number))
@@ -83,14 +92,26 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
   }
   for (const one of previous === null ? [run] : [previous, run]) await removeOrphanedChunks(archive, one)
   if (options.note !== false) {
-    await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...run.topics, ...keys.keyring.topics]).catch(
+    const copied = run.topics.filter(({ partitions }) =>
+      partitions.every(({ unavailable }) => unavailable === undefined),
+    )
+    await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...copied, ...keys.keyring.topics]).catch(
       (error: Error) =>
         options.onWarning?.(
-          `the backup is complete, but the cluster cannot show its age: ${error.message}. --no-note skips this step`,
+          `the run is stored, but the cluster cannot show its age: ${error.message}. --no-note skips this step`,
         ),
     )
   }
   return summarizeRun(run)
+}
+
+/** Rejects during the restore of a whole cluster. */
+async function topicsBeingRestored(kafka: Kafka): Promise<Set<string>> {
+  const { topicStates } = await kafka.admin().mirrors.stored().catch(ignoreUnreadableMarks)
+  const ongoing = [...topicStates].filter(([, mark]) => mark.isRestore && mark.writableTopicId === undefined)
+  if (ongoing.some(([, mark]) => isClusterRestore(mark)))
+    throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')
+  return new Set(ongoing.map(([name]) => name))
 }
 
 /** A backup does not need the permission to read the configs of brokers. */
@@ -100,10 +121,11 @@ function ignoreUnreadableMarks(error: unknown): { topicStates: Map<string, never
 }
 
 /** Deletes the chunks of other attempts at this run number, which can no longer commit. */
-async function removeOrphanedChunks(archive: Archive, { number, topics }: Run): Promise<void> {
-  const used = new Set(
-    topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks.map(({ key }) => key))),
-  )
+async function removeOrphanedChunks(archive: Archive, run: Run): Promise<void> {
+  const { number } = run
+  // A description under a pruned number may be that of a late attempt, whereas the real run's chunks are still in use.
+  if (number < (await archive.firstNumber())) return
+  const used = new Set(chunksOf(run).map(({ key }) => key))
   const unused = (await archive.keys(`records/${zeroPad(number)}-`)).filter((key) => !used.has(key))
   await forEachConcurrently(unused, CONCURRENCY, (key) => archive.delete(key))
 }
@@ -119,34 +141,38 @@ async function readAcls(kafka: Kafka): Promise<Run['acls']> {
 }
 
 async function canReadOffsetsLog(kafka: Kafka): Promise<boolean> {
-  if (!(await kafka.admin().topics.list({ internal: true })).some(({ name }) => name === GROUP_TOPIC)) return false
+  const topic = (await kafka.admin().topics.list({ internal: true })).find(({ name }) => name === GROUP_TOPIC)
+  if (topic === undefined) return false
+  const partition = topic.partitions.find(({ leader }) => leader >= 0)?.index ?? 0
   try {
-    await fetchBatches(kafka.engine, { topic: GROUP_TOPIC, partition: 0 }, 0, 1)
+    await fetchBatches(kafka.engine, { topic: GROUP_TOPIC, partition }, 0, 1)
     return true
   } catch (error) {
-    if (hasCode(error, 'OFFSET_OUT_OF_RANGE')) return true
+    if (hasCode(error, 'OFFSET_OUT_OF_RANGE') || isUnavailable(error)) return true
     if (hasCode(error, 'TOPIC_AUTHORIZATION_FAILED')) return false
     throw error
   }
 }
 
-async function readGroupOffsets(
-  kafka: Kafka,
-  hasOffsetsLog: boolean,
-  warn: (text: string) => void,
-): Promise<SavedGroup[]> {
+async function readGroupOffsets(kafka: Kafka, hasOffsetsLog: boolean, report: Report): Promise<SavedGroup[]> {
   const groups: SavedGroup[] = []
   await forEachConcurrently(await kafka.admin().groups.list(), CONCURRENCY, async ({ groupId, type }) => {
     const isShared = type.toLowerCase() === 'share'
     if (hasOffsetsLog && !isShared) return
     const offsets = await (isShared
       ? kafka.admin().groups.committed(groupId)
-      : committedOffsets(kafka.engine, groupId, {}))
+      : committedOffsets(kafka.engine, groupId, {})
+    ).catch((error: unknown) => {
+      if (hasCode(error, 'GROUP_ID_NOT_FOUND')) return []
+      if (!isUnavailable(error)) throw error
+      report.problems.add(`the offsets of group ${groupId} could not be read (${error.code})`)
+      return []
+    })
     const saved = offsets.map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }))
     if (saved.length > 0) groups.push({ groupId, isShared, offsets: saved })
   })
   if (groups.some(({ isShared }) => !isShared)) {
-    warn(
+    report.warn(
       `without READ on the topic ${GROUP_TOPIC}, the offsets of groups are a little older than the records. After a restore, applications with exactly-once may process records twice`,
     )
   }

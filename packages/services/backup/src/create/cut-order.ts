@@ -3,23 +3,30 @@ import { CUT_PHASES, topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
 import { committedRecords, currentRanges } from '@ottla/client/internal'
 import { hasCode } from '../archive.ts'
-import type { SourceTopic } from '../source.ts'
+import { READ_OPTIONS, type SourceTopic } from '../source.ts'
 import { CONCURRENCY } from '../work.ts'
+import type { Availability } from './availability.ts'
 
 /** Matches the keys with which the topic of a Schema Registry begins. */
 const REGISTRY_KEY = /"keytype"\s*:\s*"(SCHEMA|CONFIG|MODE|NOOP)"/
 
 /** Groups the partitions in the order in which a cut must read their end offsets. */
-export async function cutOrder(kafka: Kafka, topics: readonly SourceTopic[]): Promise<TopicPartition[][]> {
+export async function cutOrder(
+  kafka: Kafka,
+  topics: readonly SourceTopic[],
+  availability: Availability,
+): Promise<TopicPartition[][]> {
   const phases = new Map(topics.map((topic) => [topic, topicPolicy(topic.name).cutPhase]))
-  await forEachConcurrently(topics, CONCURRENCY, async (topic) => {
-    try {
-      if (await isCustomSchemaTopic(kafka, topic)) phases.set(topic, 'schemas')
-    } catch (error) {
-      // The copy reports damaged batches, with advice.
-      if (!hasCode(error, 'CORRUPT_MESSAGE')) throw error
-    }
-  })
+  await forEachConcurrently(topics, CONCURRENCY, (topic) =>
+    availability.attempt({ topic: topic.name, partition: 0 }, async () => {
+      try {
+        if (await isCustomSchemaTopic(kafka, topic)) phases.set(topic, 'schemas')
+      } catch (error) {
+        // The copy reports damaged batches, with advice, and handles a log that was just truncated or recreated.
+        if (!hasCode(error, 'CORRUPT_MESSAGE') && !hasCode(error, 'OFFSET_OUT_OF_RANGE')) throw error
+      }
+    }),
+  )
   return CUT_PHASES.map((phase) => topics.flatMap((topic) => (phases.get(topic) === phase ? topic.partitions : [])))
 }
 
@@ -28,7 +35,7 @@ async function isCustomSchemaTopic({ engine }: Kafka, { name, configs, partition
   if (topicPolicy(name).owner !== null || partitions.length !== 1 || configs['cleanup.policy'] !== 'compact')
     return false
   const [range] = await currentRanges(engine, name, {})
-  for await (const records of committedRecords(engine, range!, {}, { skipsOversized: true })) {
+  for await (const records of committedRecords(engine, range!, READ_OPTIONS, { skipsOversized: true })) {
     if (records.length > 0) return records.some(({ key }) => REGISTRY_KEY.test(String(key)))
   }
   return false

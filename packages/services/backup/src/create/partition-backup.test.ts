@@ -26,16 +26,16 @@ it('continues the previous run only if the log still matches it', async () => {
   const { begin, warn, previous } = await setUp()
   expect(previous.chunks).toMatchObject([{ from: 0, to: 2, hasHoles: false }])
   const otherChecksum = Buffer.from(previous.lastBatch!, 'base64').fill(7, 17, 21).toString('base64')
-  for (const [saved, sourceEnd, mayLackTombstones, base] of [
+  for (const [saved, sourceEnd, mustRecopy, base] of [
     [previous, 4, false, 'continued'],
-    [previous, 2, true, 'continued'],
+    [previous, 2, false, 'continued'],
     [previous, 4, true, 'recopied'],
     [{ ...previous, lastBatch: null }, 4, false, 'continued'],
     [{ ...previous, end: 5 }, 4, false, 'new'],
     [{ ...previous, lastBatch: otherChecksum }, 4, false, 'new'],
   ] as const) {
     const copy = begin()
-    await copy.continueAfter(saved, sourceEnd, mayLackTombstones)
+    await copy.continueAfter(saved, sourceEnd, mustRecopy)
     expect(copy.saved(0, 0)).toMatchObject({ base, start: 0, end: base === 'continued' ? 2 : 0 })
   }
   expect(warn).toHaveBeenCalledTimes(2)

@@ -2,17 +2,18 @@
 import { crc32c } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
-import { matchesSourceBatch } from '@ottla/client/internal'
+import { findTruncation, matchesSourceBatch } from '@ottla/client/internal'
 import {
   BATCH_HEADER_SIZE,
+  batchLeaderEpoch,
   batchMaxTimestamp,
   batchNextOffset,
   batchRecordCount,
   isTransactional,
 } from '@ottla/protocol'
 import { type Archive, hasCode } from '../archive.ts'
-import { BackupError, type Chunk, type Marker, type SavedPartition, topicFolder, zeroPad } from '../format.ts'
-import { fetchFrom, listOffsets } from '../source.ts'
+import { type Chunk, type Marker, type SavedPartition, topicFolder, zeroPad } from '../format.ts'
+import { fetchFrom, LogTruncatedError, listOffsets } from '../source.ts'
 import { OpenTransactions } from '../transactions.ts'
 import { partitionName, sum } from '../work.ts'
 
@@ -23,6 +24,12 @@ export interface Attempt {
   readonly prefix: string
   readonly chunkBytes: number
   readonly warn: (text: string) => void
+}
+
+/** True if compaction has removed records from `from` up to the end of the batches, or has left no batch at all. */
+function hasHoles(batches: readonly Buffer[], from: number): boolean {
+  const last = batches.at(-1)
+  return last === undefined || sum(batches.map((batch) => batchRecordCount(batch, 0))) < batchNextOffset(last, 0) - from
 }
 
 export class PartitionBackup {
@@ -46,16 +53,13 @@ export class PartitionBackup {
     this.#mayHaveHoles = mayHaveHoles
   }
 
-  /**
-   * Resumes after the previous run, unless the log has diverged from that run's copy. `mayLackTombstones`: compaction
-   * may have removed tombstones and markers since then.
-   */
-  async continueAfter(before: SavedPartition, sourceEnd: number, mayLackTombstones: boolean): Promise<void> {
+  /** Resumes after the previous run, unless the log has diverged from that run's copy or `mustRecopy` is set. */
+  async continueAfter(before: SavedPartition, sourceEnd: number, mustRecopy: boolean): Promise<void> {
     if (sourceEnd < before.end || !(await this.#matchesLastBatch(before, sourceEnd))) {
       this.#attempt.warn(
         `partition ${partitionName(this.topicPartition)} has lost records since the previous run, and is copied anew`,
       )
-    } else if (mayLackTombstones && sourceEnd > before.end) {
+    } else if (mustRecopy) {
       this.#base = 'recopied'
     } else {
       const { start } = this
@@ -68,12 +72,18 @@ export class PartitionBackup {
     }
   }
 
-  /** Copies at least up to `end`, and reports the number of copied offsets to `advance`. */
+  /**
+   * Copies at least up to `end`, and reports the number of copied offsets to `advance`. After a LogTruncatedError, this
+   * copy must be discarded.
+   */
   async copyTo(end: number, advance: (offsets: number) => void): Promise<void> {
     let pending: Buffer[] = []
     let size = 0
     for (let offset = this.end; offset < end; ) {
       const batches = await this.#fetch(offset, end)
+      await this.#checkLeaderChange(pending.at(-1), batches?.[0])
+      if (this.#base === 'continued' && batches !== null && hasHoles(batches, offset))
+        return await this.#recopy(end, advance)
       const from = offset
       for (const batch of batches ?? []) {
         if (offset >= end) break
@@ -114,9 +124,44 @@ export class PartitionBackup {
     }
   }
 
+  /**
+   * Compaction has removed records that no run has seen. One may have been a tombstone or an abort marker for records
+   * in earlier chunks. The topic's configs cannot rule that out, because they may have changed and changed back.
+   */
+  async #recopy(end: number, advance: (offsets: number) => void): Promise<void> {
+    const remaining = end - this.end
+    this.start = await this.#logStart()
+    this.end = this.start
+    this.#base = 'recopied'
+    this.#chunks.length = 0
+    this.#lastBatch = null
+    this.#openTransactions = new OpenTransactions([])
+    const scale = remaining / (end - this.start)
+    await this.copyTo(end, (offsets) => advance(Math.floor(offsets * scale)))
+  }
+
+  /** A new leader may have replaced the records that were just copied. */
+  async #checkLeaderChange(pending: Buffer | undefined, next: Buffer | undefined): Promise<void> {
+    const last = pending ?? (this.#lastBatch === null ? undefined : Buffer.from(this.#lastBatch, 'base64'))
+    if (last === undefined || next === undefined || batchLeaderEpoch(last, 0) === batchLeaderEpoch(next, 0)) return
+    if (await this.#wasTruncated(last)) throw this.#truncatedError()
+  }
+
+  async #wasTruncated(batch: Buffer): Promise<boolean> {
+    const { topic, partition } = this.topicPartition
+    const position = { partition, offset: batchNextOffset(batch, 0), leaderEpoch: batchLeaderEpoch(batch, 0) }
+    return (await findTruncation(this.#attempt.kafka.engine, topic, position)) !== null
+  }
+
+  #truncatedError(): LogTruncatedError {
+    return new LogTruncatedError(`partition ${partitionName(this.topicPartition)} has lost records during the backup`)
+  }
+
+  /** Epochs reveal a truncation even if the batch was compacted away. Its header reveals one within an epoch. */
   async #matchesLastBatch({ lastBatch }: SavedPartition, sourceEnd: number): Promise<boolean> {
     if (lastBatch === null) return true
     const savedHeader = Buffer.from(lastBatch, 'base64')
+    if (await this.#wasTruncated(savedHeader)) return false
     const offset = batchNextOffset(savedHeader, 0) - 1
     const [sourceBatch] = offset < this.start ? [] : ((await this.#fetch(offset, sourceEnd, 1)) ?? [])
     return sourceBatch === undefined || matchesSourceBatch(savedHeader, sourceBatch)
@@ -133,14 +178,15 @@ export class PartitionBackup {
     }
   }
 
+  async #logStart(): Promise<number> {
+    const starts = await listOffsets(this.#attempt.kafka, [this.topicPartition], 'start')
+    return starts.get(partitionName(this.topicPartition))!
+  }
+
   async #logStartAfter(offset: number): Promise<number> {
-    const start = (await listOffsets(this.#attempt.kafka, [this.topicPartition], 'start')).get(
-      partitionName(this.topicPartition),
-    )!
-    if (start > offset) return start
-    throw new BackupError(
-      `partition ${partitionName(this.topicPartition)} has lost records during the backup. Run it again`,
-    )
+    const start = await this.#logStart()
+    if (start <= offset) throw this.#truncatedError()
+    return start
   }
 
   #skipTo(start: number): void {
@@ -160,8 +206,11 @@ export class PartitionBackup {
     const { archive, prefix } = this.#attempt
     const from = this.end
     const to = batchNextOffset(last, 0)
-    const key = `${prefix}${topicFolder(this.topicPartition.topic)}/${this.topicPartition.partition}/${zeroPad(from, 20)}`
     const bytes = Buffer.concat(batches)
+    const checksum = crc32c(bytes)
+    const { topic, partition } = this.topicPartition
+    // An attempt can copy an offset twice. The checksum keeps a delayed first write from replacing the second.
+    const key = `${prefix}${topicFolder(topic)}/${partition}/${zeroPad(from, 20)}-${checksum.toString(16)}`
     await archive.put(key, bytes)
     const markers = new Map<string, Marker>()
     for (const batch of batches) {
@@ -171,12 +220,12 @@ export class PartitionBackup {
     this.#chunks.push({
       key,
       size: bytes.length,
-      crc32c: crc32c(bytes),
+      crc32c: checksum,
       from,
       to,
       firstMs: batchMaxTimestamp(batches[0]!, 0),
       maxMs: batches.reduce((max, batch) => Math.max(max, batchMaxTimestamp(batch, 0)), -1),
-      hasHoles: sum(batches.map((batch) => batchRecordCount(batch, 0))) < to - from,
+      hasHoles: hasHoles(batches, from),
       hasTransactions: batches.some((batch) => isTransactional(batch, 0)),
       open: this.#openTransactions.list(),
       markers: [...markers.values()],

@@ -2,7 +2,7 @@ import type { Kafka, TopicPartition } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
 import { expect, it, vi } from 'vitest'
 import { Archive } from '../archive.ts'
-import { BackupError, type Run } from '../format.ts'
+import { type Run } from '../format.ts'
 import { startSource } from '../source.test-support.ts'
 import { RecordsBackup } from './records.ts'
 
@@ -60,15 +60,17 @@ it.each(['request', 'reverse'])('takes a causally consistent cut when leaders re
   expect(cutOf('orders')).toBeLessThanOrEqual(cutOf('contracts') - 1)
 })
 
-it('fails if a topic is recreated during the run, and succeeds on the next run', async () => {
+it('takes the cut again if a topic is recreated, and omits a topic that never settles', async () => {
   const kafka = await startSource(['orders'])
   const recreate = async (): Promise<void> => {
     await kafka.admin().topics.delete('orders')
     await kafka.admin().topics.create({ name: 'orders' })
     await kafka.producer().send('orders', { value: 'new' })
   }
-  await expect(backUp(kafka, recreate)).rejects.toThrow(BackupError)
-  expect((await backUp(kafka)).topics).toMatchObject([{ name: 'orders', partitions: [{ cut: 1 }] }])
+  expect((await backUp(kafka, recreate)).topics).toEqual([])
+  expect((await backUp(kafka, vi.fn().mockImplementationOnce(recreate))).topics).toMatchObject([
+    { name: 'orders', partitions: [{ cut: 1 }] },
+  ])
 })
 
 it('takes the cut again if retention deletes records before they are copied', async () => {
@@ -79,23 +81,13 @@ it('takes the cut again if retention deletes records before they are copied', as
   expect(expire).toHaveBeenCalledTimes(2)
 })
 
-it('copies a compacted topic again if its tombstones may have expired since the previous run', async () => {
-  const configs = { expired: ['compact', '1'], recent: ['compact', '86400000'], plain: ['delete', '1'] } as const
-  const kafka = await startSource(Object.keys(configs))
-  const previous = await backUp(kafka)
-  for (const [name, [policy, retentionMs]] of Object.entries(configs)) {
-    await kafka
-      .admin()
-      .configs.change(
-        { type: 'topic', name },
-        { set: { 'cleanup.policy': policy, 'delete.retention.ms': retentionMs } },
-      )
-    await kafka.producer().send(name, { key: 'k', value: 'a' })
-  }
-  const { topics } = await backUp(kafka, undefined, previous as Run)
-  expect(Object.fromEntries(topics.map(({ name, partitions }) => [name, partitions[0]]))).toMatchObject({
-    expired: { base: 'recopied', end: 1 },
-    recent: { base: 'continued', end: 1 },
-    plain: { base: 'continued', end: 1 },
-  })
+it('copies an uncleaned compacted topic again only after a run of an older format', async () => {
+  const kafka = await startSource(['plain', 'table'])
+  await kafka.admin().configs.change({ type: 'topic', name: 'table' }, { set: { 'cleanup.policy': 'compact' } })
+  const previous = (await backUp(kafka)) as Run
+  await kafka.producer().send('table', { key: 'k', value: 'a' })
+  const basesAfter = async (run: Run) =>
+    (await backUp(kafka, undefined, run)).topics.map(({ partitions }) => partitions[0]!.base)
+  expect(await basesAfter(previous)).toEqual(['continued', 'recopied'])
+  expect(await basesAfter({ ...previous, problems: [] })).toEqual(['continued', 'continued'])
 })

@@ -5,9 +5,12 @@
 
 import { forEachConcurrently, sleep } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
-import { BackupError, type Run, type SavedGroup, type SavedTopic } from '../format.ts'
-import { isCompacted, listOffsets, type SourceTopic, sourceTopics } from '../source.ts'
+import { partial, type TopicPartition } from '@ottla/client'
+import { type Run, type SavedGroup, type SavedPartition, type SavedTopic } from '../format.ts'
+import { isRecreated } from '../history.ts'
+import { isCompacted, LogTruncatedError, type SourceTopic, sourceTopics } from '../source.ts'
 import { CONCURRENCY, type Observer, partitionName, startStep, sum } from '../work.ts'
+import { Availability } from './availability.ts'
 import { cutOrder } from './cut-order.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
 
@@ -17,11 +20,22 @@ const MAX_CUT_ATTEMPTS = 5
 /** The time in which a coordinator usually writes all markers of a transaction. */
 const MARKER_DELAY_MS = 200
 
+const EMPTY_PARTITION: SavedPartition = { base: 'new', start: 0, cut: 0, end: 0, lastBatch: null, open: [], chunks: [] }
+
+/** Keeps an unreadable partition restorable as of the previous run, and lets the next run continue from there. */
+function carryForward(previous: SavedPartition | undefined, unavailable: string): SavedPartition {
+  return previous === undefined
+    ? { ...EMPTY_PARTITION, unavailable }
+    : { ...previous, base: 'continued', chunks: [], unavailable }
+}
+
 export class RecordsBackup {
   readonly #attempt: Attempt
   readonly #previous: Run | null
   readonly #isIncluded: (name: string, isInternal: boolean) => boolean
   readonly #observer: Observer
+  readonly #availability: Availability
+  readonly #previousTopics: ReadonlyMap<string, SavedTopic>
   /** Keyed by topic id and partition name. */
   readonly #copies = new Map<string, PartitionBackup>()
 
@@ -35,6 +49,8 @@ export class RecordsBackup {
     this.#previous = previous
     this.#isIncluded = isIncluded
     this.#observer = observer
+    this.#availability = new Availability(attempt.kafka)
+    this.#previousTopics = new Map(previous?.topics.map((topic) => [topic.name, topic]))
   }
 
   /** `readGroups` is called directly before the cut. */
@@ -45,98 +61,119 @@ export class RecordsBackup {
     await this.#copy('newer records', await this.#prepareTopics(), MIN_BULK_COPY_OFFSETS)
     for (let tries = 1; ; tries++) {
       const topics = await this.#prepareTopics()
-      const phases = await cutOrder(kafka, topics)
+      const phases = await cutOrder(kafka, topics, this.#availability)
       const all = topics.flatMap(({ partitions }) => partitions)
-      const starts = await listOffsets(kafka, all, 'start')
+      const starts = await this.#availability.listOffsets(all, 'start')
       const groups = await readGroups()
       const atMs = Math.max(Math.floor(clock.now()), (this.#previous?.atMs ?? 0) + 1)
       const cuts = new Map<string, number>()
       for (const due of phases) {
-        for (const [name, end] of await listOffsets(kafka, due, 'end')) cuts.set(name, end)
+        for (const [name, end] of await this.#availability.listOffsets(due, 'end')) cuts.set(name, end)
       }
       await sleep(clock, MARKER_DELAY_MS)
       await this.#copy('newest records', topics, 1)
-      const truncated = this.#copiesOf(topics).find(
-        ({ topicPartition, start }) => start > starts.get(partitionName(topicPartition))!,
+      const overtaken = this.#copiesOf(topics).filter(
+        ({ copy }) => copy.start > (starts.get(partitionName(copy.topicPartition)) ?? Infinity),
       )
-      if (truncated !== undefined && tries < MAX_CUT_ATTEMPTS) continue
-      if (truncated !== undefined)
+      // Fetch requests address topics by name, so only the ids reveal that a topic was recreated under the copy.
+      const current = await kafka.admin().topics.list({ internal: true })
+      const ids = new Map(current.map(({ name, id }) => [name, id]))
+      const deleted = new Set(topics.filter(({ name, id }) => ids.get(name) !== id))
+      const hasRecreated = [...deleted].some(({ name }) => ids.has(name))
+      if (tries < MAX_CUT_ATTEMPTS && (this.#availability.recover(current) || hasRecreated || overtaken.length > 0))
+        continue
+      for (const { name } of deleted) warn(`topic ${name} was deleted during the run, and is not part of it`)
+      for (const { copy } of overtaken)
         warn(
-          `partition ${partitionName(truncated.topicPartition)} is deleted faster than it is copied. A group may miss records after a restore`,
+          `partition ${partitionName(copy.topicPartition)} is deleted faster than it is copied. A group may miss records after a restore`,
         )
-      await this.#checkNotRecreated(topics)
-      const saved = topics.map(
-        (topic): SavedTopic => ({
-          ...topic,
-          partitions: this.#copiesOf([topic]).map((copy) =>
-            copy.saved(starts.get(partitionName(copy.topicPartition))!, cuts.get(partitionName(copy.topicPartition))!),
-          ),
-        }),
-      )
-      return { atMs, topics: saved, groups }
+      const saved = topics.filter((topic) => !deleted.has(topic)).map((topic) => this.#save(topic, starts, cuts))
+      return { atMs, topics: [...saved, ...(await this.#hiddenTopics(saved))], groups }
     }
+  }
+
+  #save(topic: SourceTopic, starts: ReadonlyMap<string, number>, cuts: ReadonlyMap<string, number>): SavedTopic {
+    const partitions = topic.partitions.map((at) => {
+      const failure = this.#availability.failureOf(at)
+      if (failure !== undefined) return carryForward(this.#previousPartition(topic, at), failure)
+      const name = partitionName(at)
+      return this.#copies.get(topic.id + name)!.saved(starts.get(name)!, cuts.get(name)!)
+    })
+    return { ...topic, partitions }
+  }
+
+  /** The topics of the previous run that ACLs now hide. In a listing, they look deleted. */
+  async #hiddenTopics(saved: readonly SavedTopic[]): Promise<SavedTopic[]> {
+    const names = new Set(saved.map(({ name }) => name))
+    const absent = [...this.#previousTopics.values()].filter(
+      ({ name }) => !names.has(name) && this.#isIncluded(name, false),
+    )
+    const { failed } = await partial(this.#attempt.kafka.admin().topics.describe(absent.map(({ name }) => name)))
+    const code = 'TOPIC_AUTHORIZATION_FAILED'
+    return absent
+      .filter(({ name }) => failed.get(name)?.code === code)
+      .map((topic) => ({ ...topic, partitions: topic.partitions.map((previous) => carryForward(previous, code)) }))
+  }
+
+  #previousPartition(topic: SourceTopic, { partition }: TopicPartition): SavedPartition | undefined {
+    const previous = this.#previousTopics.get(topic.name)
+    return previous === undefined || isRecreated(previous, topic) ? undefined : previous.partitions[partition]
   }
 
   /** Lists the topics, and prepares the copy of new partitions. */
   async #prepareTopics(): Promise<SourceTopic[]> {
-    const { kafka } = this.#attempt
-    const topics = await sourceTopics(kafka, this.#isIncluded)
+    const topics = await sourceTopics(this.#attempt.kafka, this.#isIncluded)
     const added = topics.flatMap((topic) =>
-      topic.partitions.flatMap((topicPartition) =>
-        this.#copies.has(topic.id + partitionName(topicPartition)) ? [] : { topic, topicPartition },
-      ),
+      topic.partitions.flatMap((at) => (this.#copies.has(topic.id + partitionName(at)) ? [] : { topic, at })),
     )
-    const partitions = added.map(({ topicPartition }) => topicPartition)
-    const starts = await listOffsets(kafka, partitions, 'start')
-    const ends = await listOffsets(kafka, partitions, 'end')
-    const previousTopics = new Map(this.#previous?.topics.map((topic) => [topic.id + topic.name, topic]))
-    const ageMs = kafka.engine.world.clock.now() - (this.#previous?.atMs ?? 0)
-    await forEachConcurrently(added, CONCURRENCY, async ({ topic, topicPartition }) => {
-      const copy = new PartitionBackup(
-        this.#attempt,
-        topicPartition,
-        starts.get(partitionName(topicPartition))!,
-        isCompacted(topic),
-      )
-      const before = previousTopics.get(topic.id + topic.name)?.partitions[topicPartition.partition]
-      const mayLackTombstones = isCompacted(topic) && !(ageMs < Number(topic.configs['delete.retention.ms']))
-      if (before !== undefined)
-        await copy.continueAfter(before, ends.get(partitionName(topicPartition))!, mayLackTombstones)
-      this.#copies.set(topic.id + partitionName(topicPartition), copy)
-    })
+    const partitions = added.map(({ at }) => at)
+    const starts = await this.#availability.listOffsets(partitions, 'start')
+    const ends = await this.#availability.listOffsets(partitions, 'end')
+    await forEachConcurrently(added, CONCURRENCY, ({ topic, at }) =>
+      this.#availability.attempt(at, async () => {
+        const name = partitionName(at)
+        const copy = new PartitionBackup(this.#attempt, at, starts.get(name)!, isCompacted(topic))
+        const previous = this.#previousPartition(topic, at)
+        // Before format 3, a run could miss an expired tombstone.
+        const mustRecopy = isCompacted(topic) && this.#previous?.problems === undefined
+        if (previous !== undefined) await copy.continueAfter(previous, ends.get(name)!, mustRecopy)
+        this.#copies.set(topic.id + name, copy)
+      }),
+    )
     return topics
   }
 
-  #copiesOf(topics: readonly SourceTopic[]): PartitionBackup[] {
-    return topics.flatMap(({ id, partitions }) =>
-      partitions.map((topicPartition) => this.#copies.get(id + partitionName(topicPartition))!),
-    )
+  /** Omits unavailable partitions. */
+  #copiesOf(topics: readonly SourceTopic[]): { key: string; copy: PartitionBackup }[] {
+    return topics
+      .flatMap(({ id, partitions }) =>
+        partitions.filter((at) => this.#availability.failureOf(at) === undefined).map((at) => id + partitionName(at)),
+      )
+      .map((key) => ({ key, copy: this.#copies.get(key)! }))
   }
 
   /** Copies the partitions that have at least `minimum` new offsets. */
   async #copy(step: string, topics: readonly SourceTopic[], minimum: number): Promise<void> {
-    const ends = await listOffsets(
-      this.#attempt.kafka,
+    const ends = await this.#availability.listOffsets(
       topics.flatMap(({ partitions }) => partitions),
       'end',
     )
-    const lagOf = (copy: PartitionBackup): number => ends.get(partitionName(copy.topicPartition))! - copy.end
+    const endOf = (copy: PartitionBackup): number => ends.get(partitionName(copy.topicPartition))!
     const isPurged = ({ topicPartition }: PartitionBackup): number => Number(topicPolicy(topicPartition.topic).isPurged)
     const due = this.#copiesOf(topics)
-      .filter((copy) => lagOf(copy) >= minimum)
-      .sort((a, b) => isPurged(b) - isPurged(a))
+      .filter(({ copy }) => endOf(copy) - copy.end >= minimum)
+      .sort((a, b) => isPurged(b.copy) - isPurged(a.copy))
     if (due.length === 0) return
-    const advance = startStep(this.#observer, step, sum(due.map(lagOf)))
-    await forEachConcurrently(due, CONCURRENCY, (copy) =>
-      copy.copyTo(ends.get(partitionName(copy.topicPartition))!, advance),
+    const advance = startStep(this.#observer, step, sum(due.map(({ copy }) => endOf(copy) - copy.end)))
+    await forEachConcurrently(due, CONCURRENCY, ({ key, copy }) =>
+      this.#availability.attempt(copy.topicPartition, async () => {
+        try {
+          await copy.copyTo(endOf(copy), advance)
+        } catch (error) {
+          if (error instanceof LogTruncatedError) this.#copies.delete(key)
+          throw error
+        }
+      }),
     )
-  }
-
-  /** Fetch requests address topics by name, so they would not notice a recreated topic. */
-  async #checkNotRecreated(topics: readonly SourceTopic[]): Promise<void> {
-    const ids = new Map((await this.#attempt.kafka.admin().topics.list()).map(({ name, id }) => [name, id]))
-    const recreated = topics.find(({ name, id }) => (ids.get(name) ?? id) !== id)
-    if (recreated !== undefined)
-      throw new BackupError(`topic ${recreated.name} was created again during the backup. Run it again`)
   }
 }

@@ -217,3 +217,40 @@ it('a broker appends batches at their offsets only for the restore of the topic,
   expect(await send(kafka, linkId, 0, at(50))).toBe(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
   expect(await site.range(kafka, 'orders')).toEqual([0, 0])
 })
+
+it.for(['deleted', 'recreated'])('a topic that is %s before any request does not fail the run', async (change) => {
+  const site = await Site.start(1, { 'auto.create.topics.enable': 'false' })
+  const { topics } = site.kafka.admin()
+  const doomed = { name: 'doomed', configs: { 'cleanup.policy': 'compact' } }
+  await site.run(topics.create('orders'))
+  await site.write('orders', ['a'])
+  for (let steps = 0, requests = 1; requests > steps; steps++) {
+    await site.run(topics.create(doomed))
+    await site.write('doomed', ['a=old'])
+    await site.backUp()
+    await site.write('doomed', ['b=old'])
+    const kafka = site.source.cluster.client()
+    const attempt = kafka.engine.attempt.bind(kafka.engine)
+    requests = 0
+    vi.spyOn(kafka.engine, 'attempt').mockImplementation(async (...request) => {
+      if (requests++ === steps) {
+        await topics.delete('doomed')
+        if (change === 'recreated') {
+          await topics.create(doomed)
+          await site.kafka.producer().send('doomed', { key: 'c', value: 'new' })
+        }
+      }
+      return await attempt(...request)
+    })
+    const run = await site.run(createBackup(kafka, site.store, { note: false }))
+    kafka.engine.close()
+    expect(run.problems).toEqual([])
+    const target = await site.newCluster()
+    await site.restore(target.kafka)
+    expect(await site.read(target.kafka, 'orders')).toEqual(['0:a'])
+    if (run.topics > 1)
+      expect(['0:a=old,1:b=old', '0:c=new']).toContain((await site.read(target.kafka, 'doomed')).join())
+    await site.destroy(target)
+    if (change === 'recreated') await site.run(topics.delete('doomed'))
+  }
+})

@@ -3,6 +3,7 @@ import type { Clock, Cryptography, ObjectStore } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { Archive } from '../archive.ts'
 import { BackupError, type Keyring, type SavedKey } from '../format.ts'
+import { isClusterRestore } from '../restore/marks.ts'
 import { fingerprintOf, keyringWarnings, liveRecords, propertiesOf, withClusterKeys, withoutKeys } from './keyring.ts'
 import { type ExpectedKeyring, openKeyring, updateKeyring } from './storage.ts'
 import type { ClusterKeys } from './topics.ts'
@@ -125,6 +126,8 @@ async function erase(
 async function isSourceOrRestored(kafka: Kafka, sourceId: string): Promise<boolean> {
   if ((await kafka.admin().cluster.describe()).clusterId === sourceId) return true
   const { topicStates } = await kafka.admin().mirrors.stored()
-  const restored = [...topicStates.values()].filter((mark) => mark.isRestore && mark.sourceClusterId === sourceId)
+  const restored = [...topicStates.values()].filter(
+    (mark) => isClusterRestore(mark) && mark.sourceClusterId === sourceId,
+  )
   return restored.length > 0 && restored.every(({ writableTopicId }) => writableTopicId !== undefined)
 }

@@ -3,14 +3,13 @@ import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
 import { committedRecords } from '@ottla/client/internal'
 import type { BatchRecord } from '@ottla/protocol'
-import { listOffsets, sourceTopics } from '../source.ts'
+import { listOffsets, READ_OPTIONS, sourceTopics } from '../source.ts'
 import { recordsOf } from '../transactions.ts'
 import { partitionName } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
 /** A registry whose schemas are not in `_schemas` appends a suffix. */
 const DEFAULT_KEY_TOPICS = [DATA_KEY_TOPIC, PERSON_KEY_TOPIC]
-const READ_OPTIONS = { totalTimeoutMs: 60_000 }
 
 export interface ClusterKeys {
   readonly topics: readonly KeyTopic[]

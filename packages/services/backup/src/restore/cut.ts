@@ -67,7 +67,7 @@ export class CutFinder {
       advance(1)
     })
     const firstMarkers = new Map(this.#latestMarkers)
-    const groups = new GroupOffsets(this.#archive)
+    const groups = new GroupOffsets(this.#archive, logs)
     for (let hasChanged = true; hasChanged; ) {
       this.#settleAll(firstMarkers)
       for (const cut of this.all.values()) {

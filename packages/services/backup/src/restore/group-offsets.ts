@@ -4,6 +4,7 @@ import { batchBaseOffset, batchNextOffset, decodeGroupRecord, isControlBatch } f
 import type { Archive } from '../archive.ts'
 import type { SavedGroup } from '../format.ts'
 import { isTransactionData, markerOf, producerOf, recordsOf } from '../transactions.ts'
+import { partitionName } from '../work.ts'
 import type { SavedLog } from './logs.ts'
 
 interface Commit extends CommittedOffset {
@@ -24,8 +25,10 @@ interface Replay {
 export class GroupOffsets {
   readonly #archive: Archive
   readonly #replays = new Map<number, Replay>()
+  readonly #heldBack: ReadonlySet<string>
 
-  constructor(archive: Archive) {
+  constructor(archive: Archive, logs: readonly SavedLog[]) {
+    this.#heldBack = new Set(logs.filter(({ heldBack }) => heldBack !== undefined).map(partitionName))
     this.#archive = archive
   }
 
@@ -37,11 +40,14 @@ export class GroupOffsets {
   ): Promise<void> {
     const replay: Replay = this.#replays.get(log.partition) ?? { next: log.start, commits: new Map(), open: new Map() }
     this.#replays.set(log.partition, replay)
+    // A later commit for a partition that is held back may refer to a different log of the same name.
+    const applies = (commit: Commit): boolean =>
+      commit.position < log.minCut || !this.#heldBack.has(partitionName(commit))
     for (const chunk of log.chunks) {
       if (chunk.to <= replay.next || chunk.from >= cut || replay.next >= cut) continue
       for (const batch of await this.#archive.chunk(chunk)) {
         if (batchNextOffset(batch, 0) <= replay.next || batchBaseOffset(batch, 0) >= cut) continue
-        replayBatch(replay, batch)
+        replayBatch(replay, batch, applies)
         replay.next = batchNextOffset(batch, 0)
       }
     }
@@ -61,7 +67,7 @@ export class GroupOffsets {
   }
 }
 
-function replayBatch(replay: Replay, batch: Buffer): void {
+function replayBatch(replay: Replay, batch: Buffer, applies: (commit: Commit) => boolean): void {
   const producerId = producerOf(batch)
   if (isControlBatch(batch, 0)) {
     if (markerOf(batch)?.isCommit === true) applyCommits(replay, replay.open.get(producerId) ?? [])
@@ -69,15 +75,17 @@ function replayBatch(replay: Replay, batch: Buffer): void {
     return
   }
   const isTransactional = isTransactionData(batch)
-  const commits = recordsOf(batch).flatMap(({ key, value, offset: position }): Commit[] => {
-    // Key versions 0 and 1 are offset commits. The others are group metadata.
-    const record = key === null || key.readInt16BE(0) > 1 ? null : decodeGroupRecord(key, value)
-    if (record?.type !== 'OffsetCommit' && record?.type !== 'LegacyOffsetCommit') return []
-    const { group: groupId, topic, partition } = record.key
-    const offset = Number(record.value?.offset ?? -1)
-    const metadata = record.value?.metadata ?? ''
-    return [{ groupId, topic, partition, offset, metadata, isTransactional, position }]
-  })
+  const commits = recordsOf(batch)
+    .flatMap(({ key, value, offset: position }): Commit[] => {
+      // Key versions 0 and 1 are offset commits. The others are group metadata.
+      const record = key === null || key.readInt16BE(0) > 1 ? null : decodeGroupRecord(key, value)
+      if (record?.type !== 'OffsetCommit' && record?.type !== 'LegacyOffsetCommit') return []
+      const { group: groupId, topic, partition } = record.key
+      const offset = Number(record.value?.offset ?? -1)
+      const metadata = record.value?.metadata ?? ''
+      return [{ groupId, topic, partition, offset, metadata, isTransactional, position }]
+    })
+    .filter(applies)
   if (isTransactional) replay.open.set(producerId, [...(replay.open.get(producerId) ?? []), ...commits])
   else applyCommits(replay, commits)
 }

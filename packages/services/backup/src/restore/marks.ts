@@ -4,12 +4,29 @@
  */
 import { type Kafka, partial } from '@ottla/client'
 import { randomProducerIdFloor } from '@ottla/client/internal'
-import { MIRROR_TOPIC_PREFIX, type MirrorTopicState, PRODUCER_ID_FLOOR } from '@ottla/protocol'
+import {
+  MAX_PRODUCER_ID_FLOOR,
+  MIRROR_TOPIC_PREFIX,
+  type MirrorTopicState,
+  PRODUCER_ID_FLOOR,
+  parseProducerIdFloor,
+} from '@ottla/protocol'
 import { BackupError } from '../format.ts'
+import { listOffsets } from '../source.ts'
+import { partitionName } from '../work.ts'
 
 const ALL_BROKERS = { type: 'broker', name: '' } as const
 const MARKS_PER_REQUEST = 500
 const PROPAGATION_TIMEOUT_MS = 30_000
+/** More producer ids than a cluster assigns between two restores. */
+const PRODUCER_ID_FLOOR_STEP = 2 ** 34
+
+/** Extends the id of a restore point, `ATTEMPT@TIME`, for the restore of a single topic. */
+export const topicRestoreId = (pointId: string, topic: string, targetName: string): string =>
+  `${pointId}@${topic}@${targetName}`
+
+export const isClusterRestore = ({ isRestore, linkId }: MirrorTopicState): boolean =>
+  isRestore === true && linkId.split('@').length <= 2
 
 /** The marks of restores by topic, without those of topics that were deleted after their restore. */
 export async function readRestoreMarks(kafka: Kafka): Promise<Map<string, MirrorTopicState>> {
@@ -25,15 +42,15 @@ export async function writeMarks(
   kafka: Kafka,
   topicStates: readonly (readonly [string, MirrorTopicState | null])[],
 ): Promise<void> {
-  const { configs, mirrors } = kafka.admin()
+  const { configs } = kafka.admin()
+  const isNewRestore = topicStates.some(([, mark]) => mark !== null && mark.writableTopicId === undefined)
   for (let at = 0; at < topicStates.length; at += MARKS_PER_REQUEST) {
     const batch = topicStates
       .slice(at, at + MARKS_PER_REQUEST)
       .map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark === null ? undefined : JSON.stringify(mark)] as const)
     const set = Object.fromEntries(batch.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])))
     const reset = batch.flatMap(([key, value]) => (value === undefined ? key : []))
-    if (!(await mirrors.stored()).hasFloor)
-      set[PRODUCER_ID_FLOOR] = String(randomProducerIdFloor(kafka.engine.world.random))
+    if (at === 0 && isNewRestore) set[PRODUCER_ID_FLOOR] = String(await nextProducerIdFloor(kafka))
     await configs.change(ALL_BROKERS, { set, reset })
     if (await awaitPropagation(kafka, ...batch.at(-1)!)) continue
     await configs.change(ALL_BROKERS, { reset: Object.keys(set) })
@@ -41,6 +58,20 @@ export async function writeMarks(
       'all brokers in the target cluster must be Ottla. Apache Kafka cannot append records at their original offsets',
     )
   }
+}
+
+/**
+ * Brokers ignore the restored state of producers whose ids are below the floor. The backup may come from this cluster,
+ * so the floor must rise above its running producers, or their next batches could be dropped as duplicates.
+ */
+async function nextProducerIdFloor(kafka: Kafka): Promise<number> {
+  const [defaults] = await kafka.admin().configs.describe(ALL_BROKERS)
+  const floor = parseProducerIdFloor(
+    defaults!.entries.find(({ name }) => name === PRODUCER_ID_FLOOR)?.value ?? undefined,
+  )
+  return floor === 0
+    ? randomProducerIdFloor(kafka.engine.world.random)
+    : Math.min(floor + PRODUCER_ID_FLOOR_STEP, MAX_PRODUCER_ID_FLOOR)
 }
 
 /** Resolves to false if a broker redacts the value, as Apache Kafka does. */
@@ -57,12 +88,32 @@ async function awaitPropagation(kafka: Kafka, key: string, value: string | undef
   return true
 }
 
-/** Deletes the topics of a restore that is not complete. Resolves to their names. Throws a KafkaError. */
-export async function cancelRestore(kafka: Kafka): Promise<string[]> {
-  const topicStates = await readRestoreMarks(kafka)
-  const names = [...topicStates].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
+export async function makeWritable(kafka: Kafka, marks: ReadonlyMap<string, MirrorTopicState>): Promise<void> {
+  const readOnly = [...marks].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
+  const topics = await kafka.admin().topics.describe(readOnly)
+  const partitionsOf = ({ name, partitions }: (typeof topics)[number]) =>
+    partitions.map((_, partition) => ({ topic: name, partition }))
+  const ends = await listOffsets(kafka, topics.flatMap(partitionsOf), 'end')
+  await writeMarks(
+    kafka,
+    topics.map((topic) => {
+      const stoppedAt = partitionsOf(topic).map((at) => ends.get(partitionName(at))!)
+      return [topic.name, { ...marks.get(topic.name)!, stoppedAt, writableTopicId: topic.id }]
+    }),
+  )
+}
+
+/**
+ * Deletes the topics of incomplete restores, or only of the restore that includes `topic`. Resolves to their names.
+ * Throws a KafkaError.
+ */
+export async function cancelRestore(kafka: Kafka, topic?: string): Promise<string[]> {
+  const marks = await readRestoreMarks(kafka)
+  const ongoing = [...marks].filter(([name, mark]) => mark.writableTopicId === undefined && name === (topic ?? name))
+  const restoreIds = new Set(ongoing.map(([, { linkId }]) => linkId))
+  const names = [...marks].flatMap(([name, { linkId }]) => (restoreIds.has(linkId) ? name : []))
   if (names.length === 0) return []
-  if (names.length < topicStates.size)
+  if (names.some((name) => marks.get(name)!.writableTopicId !== undefined))
     throw new BackupError('this restore is complete except for its last step. Run it again')
   const { failed } = await partial(kafka.admin().topics.delete(names))
   for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error

@@ -1,11 +1,11 @@
-/** Plans what a restore writes. The same restore point always yields the same batches, except for keys. */
-import { GROUP_TOPIC } from '@ottla/base/system-topics'
+/** Plans what a restore writes. The same restore point always yields the same batches. */
+import { GROUP_TOPIC, topicPolicy } from '@ottla/base/system-topics'
 import type { Archive } from '../archive.ts'
-import { BackupError, type Keyring, type Run, type SavedGroup } from '../format.ts'
-import { isCompacted } from '../source.ts'
+import { BackupError, type Run, type SavedGroup } from '../format.ts'
+import { describeUnavailable } from '../history.ts'
+import type { Report } from '../report.ts'
 import { formatTime, type Observer, partitionName, startStep } from '../work.ts'
 import { type Cut, CutFinder } from './cut.ts'
-import { type PlannedKeyTopic, planKeys } from './keys.ts'
 import { logsAt, type TopicLogs } from './logs.ts'
 import { chunksBelow } from './partition-restore.ts'
 import { formatNames } from './target.ts'
@@ -19,10 +19,10 @@ export interface RestorePoint {
 
 export interface RestorePlan {
   readonly topics: readonly TopicLogs[]
-  readonly keys: readonly PlannedKeyTopic[]
   readonly cuts: readonly Cut[]
   readonly groups: readonly SavedGroup[]
-  readonly acls: Run['acls']
+  /** The run that supplies the ACLs, settings and encryption keys. */
+  readonly state: Run
 }
 
 /** The time defaults to that of the restore in progress, or else to that of the last run. */
@@ -36,45 +36,79 @@ export function resolveRestorePoint(
   const atMs = requestedMs ?? (all.some((run) => run.attempt === attempt) ? Number(time) : last.atMs)
   if (atMs > last.atMs)
     throw new BackupError(`the backup ends at ${formatTime(last.atMs)}. Choose an earlier time, or none`)
+  const first = all[0]!
+  if (atMs < first.atMs && first.number > 1)
+    throw new BackupError(`the runs before ${formatTime(first.atMs)} have been pruned. Choose a later time`)
   const runs = all.slice(0, all.findIndex((run) => run.atMs >= atMs) + 1)
   return { id: `${runs.at(-1)!.attempt}@${atMs}`, runs, atMs }
 }
 
+/** Always plans all topics, because transactions span them. `options.topic` only limits what is reported. */
 export async function planRestore(
   archive: Archive,
   { runs, atMs }: RestorePoint,
-  keyring: Keyring,
-  options: Observer & { readonly keyGeneration?: number | undefined },
-  warn: (text: string) => void,
+  options: Observer & { readonly topic?: string },
+  report: Report,
 ): Promise<RestorePlan> {
   const last = runs.at(-1)!
-  const isBetween = atMs < last.atMs
-  const state = isBetween ? (runs.at(-2) ?? last) : last
-  for (const text of last.warnings) warn(`run ${last.number}: ${text}`)
-  const all = logsAt(runs, atMs, warn)
+  const state = atMs < last.atMs ? (runs.at(-2) ?? last) : last
+  const isInScope = (name: string): boolean => name === GROUP_TOPIC || name === (options.topic ?? name)
+  if (options.topic === undefined) {
+    for (const text of last.warnings) report.warn(`run ${last.number}: ${text}`)
+    for (const text of state.problems ?? []) report.problems.add(`run ${state.number}: ${text}`)
+  }
+  for (const text of describeUnavailable(last.topics.filter(({ name }) => isInScope(name))))
+    report.problems.add(`run ${last.number}: ${text}`)
+  const all = logsAt(runs, atMs)
   const logs = all.flatMap(({ partitions }) => partitions)
-  const cuts = new CutFinder(archive, atMs, warn)
+  const cuts = new CutFinder(archive, atMs, report.warnInexact)
   const replayed = await cuts.find(logs, startStep(options, 'partitions', logs.length))
-  const hasHoles = ({ chunks, minCut }: (typeof logs)[number]): boolean =>
-    chunks.some((chunk) => chunk.hasHoles && chunk.to > minCut)
-  const compacted = all.filter((topic) => isBetween && isCompacted(topic) && topic.partitions.some(hasHoles))
-  if (compacted.length > 0) {
-    warn(
-      `compaction has removed records between the runs, so a key may have an older value or none in: ${formatNames(compacted.map(({ name }) => name))}. The time of a run is exact`,
+  const cutsInScope = [...cuts.all.values()].filter(({ log }) => isInScope(log.topic))
+  if (atMs < state.atMs) {
+    const firstRun = `the first run (${formatTime(state.atMs)})`
+    if (!cutsInScope.some(({ log }) => log.chunks.some(({ firstMs }) => firstMs > 0 && firstMs <= atMs)))
+      throw new BackupError(
+        `${formatTime(atMs)} is before ${firstRun} and before its oldest record. Choose a later time`,
+      )
+    report.problems.add(
+      `the restore point is before ${firstRun}. Topics and configs are those of that run, and anything deleted before it is missing`,
     )
   }
+  for (const cut of cutsInScope) reportLosses(cut, report)
+  // A partition that is held back inherits the omissions of the earlier run.
+  const heldBack = new Set(cutsInScope.flatMap(({ log }) => (log.heldBack === undefined ? [] : log.topic)))
+  for (const text of describeUnavailable(state.topics.filter(({ name }) => heldBack.has(name))))
+    report.problems.add(`run ${state.number}: ${text}`)
   // Offsets from after the point in time would skip records.
   const saved = state.atMs <= atMs ? state.groups : []
   if (saved.length < state.groups.length)
-    warn(`the backup has no offsets from this time for: ${formatNames(state.groups.map(({ groupId }) => groupId))}`)
+    report.problems.add(
+      `the backup has no offsets from this time for: ${formatNames(state.groups.map(({ groupId }) => groupId))}`,
+    )
   const groups = new Map([...saved, ...replayed].map((group) => [group.groupId, group]))
   const topics = all.filter(({ name }) => name !== GROUP_TOPIC)
   return {
     topics,
-    keys: planKeys(keyring, { before: state.keys, after: last.keys, requested: options.keyGeneration }, warn),
     cuts: topics.flatMap(({ partitions }) => partitions.map((log) => cuts.all.get(partitionName(log))!)),
     groups: [...groups.values()],
-    acls: state.acls,
+    state,
+  }
+}
+
+/** Reports the records that the source destroyed between two runs. */
+function reportLosses({ log, offset }: Cut, report: Report): void {
+  const { gap, heldBack, chunks, minCut } = log
+  if (heldBack !== undefined) report.warnInexact(heldBack)
+  if (gap !== undefined && offset >= gap.from) {
+    const loss = `offsets ${gap.from} to ${gap.to - 1} of partition ${partitionName(log)} were deleted before a run could copy them`
+    // Only a restored record after the gap proves that the gap precedes the restore point.
+    if (offset > gap.to && !topicPolicy(log.topic).isPurged) report.problems.add(loss)
+    else report.warnInexact(`${loss}, and may belong to this point in time`)
+  }
+  if (minCut < log.maxCut && chunks.some(({ hasHoles, from, to }) => hasHoles && to > minCut && from <= offset)) {
+    report.warnInexact(
+      `compaction has removed records of topic ${log.topic} between the runs, so a key may have an older value or none, or a deleted key may be back`,
+    )
   }
 }
 

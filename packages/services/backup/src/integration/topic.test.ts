@@ -1,0 +1,83 @@
+import { cancelRestore, createBackup, restoreTopic } from '@ottla/backup'
+import { expect, it } from 'vitest'
+import { Site } from './backup.test-support.ts'
+
+const ORDERS = { topic: 'orders', partition: 0 }
+
+const restore = (site: Site, options: Partial<Parameters<typeof restoreTopic>[2]> = {}) =>
+  site.run(restoreTopic(site.kafka, site.store, { topic: 'orders', ...options }))
+
+it('restores a deleted topic into its live cluster, with the offsets of idle groups', async () => {
+  const site = await Site.start(3)
+  const { groups, topics } = site.kafka.admin()
+  for (const topic of ['orders', 'other']) await site.write(topic, ['a', 'b'])
+  for (const group of ['idle', 'busy'])
+    await site.run(
+      groups.commit(group, [
+        { ...ORDERS, offset: 1 },
+        { topic: 'other', partition: 0, offset: 1 },
+      ]),
+    )
+  const { atMs } = await site.backUp()
+  await expect(restore(site)).rejects.toThrow('already exists')
+  await expect(restore(site, { as: '_schemas' })).rejects.toThrow('state of a service')
+  await site.run(topics.delete('orders'))
+  await site.run(groups.commit('idle', { topic: 'other', partition: 0, offset: 2 }))
+  const consumer = site.kafka.consumer({ groupId: 'busy', topics: ['other'] })
+  const running = consumer.run({ eachBatch: () => {} })
+  await site.pass(3000)
+  await site.backUp()
+  await expect(restore(site)).rejects.toThrow(`--at ${new Date(atMs).toISOString()}`)
+  expect((await restore(site, { atMs })).problems).toEqual([expect.stringMatching(/group busy.*orders-0 at 1/)])
+  await site.write('orders', ['c'])
+  expect(await site.read(site.kafka, 'orders')).toEqual(['0:a', '1:b', '2:c'])
+  const committed = await site.run(groups.committed('idle'))
+  expect(Object.fromEntries(committed.map(({ topic, offset }) => [topic, offset]))).toEqual({ orders: 1, other: 2 })
+  await site.run(consumer.close())
+  await running
+})
+
+it('does not mistake the next batch of a running producer for a duplicate of a restored one', async () => {
+  const site = await Site.start()
+  await site.write('orders', ['a'])
+  await site.backUp()
+  // A cluster that was itself restored assigns producer ids above its floor.
+  const kafka = await site.restored()
+  const producer = kafka.producer()
+  await site.run(producer.send('orders', { value: 'b' }))
+  site.bucket.objects.clear()
+  await site.run(createBackup(kafka, site.store))
+  await site.run(restoreTopic(kafka, site.store, { topic: 'orders', as: 'copy' }))
+  await site.run(producer.send('copy', { value: 'c' }))
+  expect(await site.read(kafka, 'copy')).toEqual(['0:a', '1:b', '2:c'])
+})
+
+it('resumes or cancels one interrupted restore, which does not block backups', async () => {
+  const site = await Site.start()
+  await site.write('orders', ['a', 'b'])
+  await site.backUp({ chunkBytes: 1 })
+  await restore(site, { as: 'complete' })
+  const lastChunk = site.keys('records/').at(-1)
+  site.bucket.fault = (_, key) => (key === lastChunk ? 'fail' : undefined)
+  for (const as of ['resumed', 'cancelled'])
+    await expect(restore(site, { as, schemaCheck: false })).rejects.toThrow('simulated')
+  site.bucket.heal()
+  await site.write('orders', ['c'])
+  expect(await site.backUp()).toMatchObject({ topics: 2 })
+  await expect(restore(site, { topic: 'complete', as: 'resumed' })).rejects.toThrow('another restore')
+  expect(await site.run(cancelRestore(site.kafka, 'cancelled'))).toEqual(['cancelled'])
+  await restore(site, { as: 'resumed' })
+  expect(await site.read(site.kafka, 'resumed')).toEqual(['0:a', '1:b'])
+  expect(await site.run(cancelRestore(site.kafka))).toEqual([])
+})
+
+it('reports schema ids that it cannot check, and missing encryption keys', async () => {
+  const site = await Site.start()
+  await site.write('orders', ['\0\0\0\0\u0007a'])
+  await site.write('_dek_registry_keys', ['{"subject":"orders-value","version":1}={"encryptedKeyMaterial":"x"}'])
+  await site.backUp()
+  expect((await restore(site, { as: 'copy' })).problems).toEqual([expect.stringContaining('could not be checked')])
+  const { kafka } = await site.newCluster()
+  const { problems } = await site.run(restoreTopic(kafka, site.store, { topic: 'orders', schemaCheck: false }))
+  expect(problems).toEqual([expect.stringContaining('lacks encryption keys')])
+})
