@@ -1,5 +1,6 @@
 /** No client waits silently after its topic has changed: it either continues, or reports an error. */
 import { Kafka } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
 import { expect, it, onTestFinished } from 'vitest'
 import { startKafka } from './index.ts'
 
@@ -102,4 +103,19 @@ it('a consumer survives one CORRUPT_MESSAGE from the broker, and reports a persi
   expect(values).toEqual(['old'])
   server.faults.fail('Fetch', 'CORRUPT_MESSAGE', { times: Infinity })
   await expect(run()).rejects.toThrow(/"jobs" partition 0 cannot be read at offset 0.*seek/)
+})
+
+it('a bounded read fails instead of mixing the records of a topic with those of its successor', async () => {
+  const { kafka, admin } = await start()
+  let isRecreated = false
+  const recreate = async (): Promise<null> => {
+    if (isRecreated) return null
+    isRecreated = true
+    await admin.topics.delete('jobs')
+    await admin.topics.create('jobs')
+    await kafka.producer().sendBatch('jobs', [{ value: 'a' }, { value: 'b' }])
+    return null
+  }
+  const reading = readRanges(kafka, [{ topic: 'jobs', partition: 0, from: 0, to: 2 }], recreate)
+  await expect(reading).rejects.toThrow(/jobs-0 was recreated/)
 })

@@ -6,6 +6,8 @@ export interface Checkpoint {
   readonly topicId: string
   /** The next record of the changelog. */
   readonly offset: number
+  /** The epoch of the changelog's leader when `offset` was reached. It reveals a later truncation. */
+  readonly leaderEpoch?: number
   /** In ms since the epoch. */
   readonly savedAt: number
   /** Identifies the store's key encoding. */

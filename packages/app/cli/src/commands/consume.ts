@@ -90,7 +90,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
     }
     const selected = { ...range, to: end }
     const ranges = await withTopicSuggestions(kafka, async () => resolveRange(kafka.admin(), selection, selected))
-    await readRanges(kafka, ranges, printBatch, reading)
+    await readRanges(kafka, ranges, printBatch, { ...reading, includesNewPartitions: options.partition.length === 0 })
   })
 }
 

@@ -72,7 +72,7 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
         progress.done += records.length
         return null
       },
-      { isolationLevel: 'read_committed' },
+      { includesNewPartitions: true, isolationLevel: 'read_committed' },
     )
   } finally {
     progress.end()

@@ -1,7 +1,9 @@
 import type { Timer } from '@ottla/base'
 import type { TopicPartition } from '../engine/call-leaders.ts'
+import { KafkaError } from '../errors.ts'
 import type { Kafka } from '../kafka.ts'
-import type { FetchOptions } from './options.ts'
+import type { Consumer } from './consumer.ts'
+import type { FetchOptions, PositionReset } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /** How often to check for completion. A range that ends in a transaction marker or gap delivers no final batch. */
@@ -15,6 +17,10 @@ export interface PartitionRange extends TopicPartition {
 
 export interface ReadOptions extends FetchOptions {
   readonly signal?: AbortSignal
+  /** For endless ranges that cover whole topics: also reads the partitions that are added later, from their start. */
+  readonly includesNewPartitions?: boolean
+  /** Makes an endless range fail if its log is truncated or recreated. A bounded range always does. */
+  readonly requiresSameLog?: boolean
 }
 
 /**
@@ -25,7 +31,7 @@ export async function readRanges(
   kafka: Kafka,
   ranges: readonly PartitionRange[],
   each: (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>,
-  { signal, ...options }: ReadOptions = {},
+  { signal, includesNewPartitions = false, requiresSameLog = false, ...options }: ReadOptions = {},
 ): Promise<void> {
   const unfinished = new Map(
     ranges
@@ -37,6 +43,11 @@ export async function readRanges(
     ...options,
     isTraced: false,
     autoOffsetReset: 'earliest',
+    onPositionReset: (reset) => {
+      const range = unfinished.get(`${reset.topic}/${reset.partition}`)
+      if (range !== undefined && (range.to !== null || requiresSameLog)) requireSameLog(reset)
+      options.onPositionReset?.(reset)
+    },
     ...(signal && { signal }),
   })
   consumer.assign(Array.from(unfinished.values(), ({ topic, partition, from }) => ({ topic, partition, offset: from })))
@@ -55,6 +66,7 @@ export async function readRanges(
       }
     })
   let timer = scheduleCompletionCheck()
+  const stopWatching = includesNewPartitions ? watchNewPartitions(kafka, consumer, unfinished) : null
   try {
     await consumer.run({
       eachBatch: async ({ records }) => {
@@ -73,5 +85,32 @@ export async function readRanges(
     })
   } finally {
     timer.cancel()
+    stopWatching?.()
   }
+}
+
+function requireSameLog({ topic, partition, offset, reason }: PositionReset): void {
+  // Retention has only shortened the same log.
+  if (reason === 'out-of-range') return
+  const code = reason === 'recreated' ? 'INCONSISTENT_TOPIC_ID' : 'OFFSET_OUT_OF_RANGE'
+  const message = `${topic}-${partition} was ${reason} while it was being read at offset ${offset}. Start again to read its current records`
+  throw new KafkaError(code, message, { topic, partition })
+}
+
+/** Adds an endless range for each new partition, until the returned function is called. */
+function watchNewPartitions({ engine }: Kafka, consumer: Consumer, ranges: Map<string, PartitionRange>): () => void {
+  const topics = new Set([...ranges.values()].filter(({ to }) => to === null).map(({ topic }) => topic))
+  const addMissing = (): void => {
+    const added: PartitionRange[] = []
+    for (const topic of topics) {
+      for (const { index: partition } of engine.metadata.topic(topic)?.partitions ?? [])
+        if (!ranges.has(`${topic}/${partition}`)) added.push({ topic, partition, from: 0, to: null })
+    }
+    for (const range of added) ranges.set(`${range.topic}/${range.partition}`, range)
+    if (added.length > 0) consumer.assign([...consumer.assignment, ...added])
+  }
+  addMissing()
+  return engine.metadata.onChange((change) => {
+    if (change === 'refresh') addMissing()
+  })
 }

@@ -9,7 +9,8 @@ const UNSUPPORTED: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTE
 
 /**
  * Asks the leader whether the record before a stored position still exists, even if the log has since grown past it
- * (KIP-320). `leaderEpoch` must be the epoch of the batch that ends at `offset`.
+ * (KIP-320). `leaderEpoch` is the epoch of the batch that ends at `offset`. With `isObservedEpoch`, it may instead be
+ * any later epoch in which the position was valid, such as the leader's epoch when the position was stored.
  *
  * @returns the offset at which the log diverges, or null if no truncation is detectable.
  */
@@ -17,7 +18,10 @@ export async function findTruncation(
   engine: Engine,
   topic: string,
   { partition, offset, leaderEpoch = -1 }: Pick<LogPosition, 'partition' | 'offset' | 'leaderEpoch'>,
-  options: { readonly signal?: AbortSignal; readonly totalTimeoutMs?: number } = {},
+  {
+    isObservedEpoch = false,
+    ...options
+  }: { readonly isObservedEpoch?: boolean; readonly signal?: AbortSignal; readonly totalTimeoutMs?: number } = {},
 ): Promise<number | null> {
   if (leaderEpoch < 0) return null
   const partitions = [{ partition, currentLeaderEpoch: -1, leaderEpoch, unknownTags: null }]
@@ -31,7 +35,8 @@ export async function findTruncation(
       errorOf: ({ topics }) => topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
     })
     const { endOffset, leaderEpoch: foundEpoch } = response.topics[0]!.partitions[0]!
-    if (endOffset < 0 || (endOffset >= offset && foundEpoch >= leaderEpoch)) return null
+    // An epoch without records leaves no trace in the logs of followers.
+    if (endOffset < 0 || (endOffset >= offset && (isObservedEpoch || foundEpoch >= leaderEpoch))) return null
     return Math.min(endOffset, offset - 1)
   } catch (error) {
     if (error instanceof KafkaError && UNSUPPORTED.has(error.code)) return null

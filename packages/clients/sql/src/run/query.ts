@@ -168,7 +168,11 @@ export class Query {
     const liveRanges = bounds
       .flatMap(({ ends }) => ends)
       .map(({ topic, partition, offset }) => ({ topic, partition, from: offset, to: null }))
-    await readRanges(kafka, distinct(liveRanges), (records) => this.#process(records, all, view, true), readOptions)
+    await readRanges(kafka, distinct(liveRanges), (records) => this.#process(records, all, view, true), {
+      ...readOptions,
+      includesNewPartitions: true,
+      requiresSameLog: this.kind !== 'stream',
+    })
   }
 
   #historyOf(at: number): Promise<PartitionRange[]> {

@@ -44,7 +44,7 @@ export class GlobalStores {
   }
 
   async #restoreAndFollow(kafka: Kafka, isolation: Isolation): Promise<void> {
-    const infos = await kafka.engine.topics(this.#topics)
+    const infos = await kafka.engine.currentTopics(this.#topics)
     const partitions = infos.flatMap(({ name, partitions }) =>
       Array.from(partitions, (_, partition) => ({ topic: name, partition })),
     )
@@ -65,13 +65,9 @@ export class GlobalStores {
     }))
     await readRanges(kafka, restoreRanges, apply, isolation)
     const followRanges = restoreRanges.map((range) => ({ ...range, from: range.to, to: null }))
-    this.#following = readRanges(kafka, followRanges, apply, { ...isolation, signal: this.#stop.signal }).catch(
-      (error: Error) => {
-        this.#error = new StreamsError(
-          'RESTORE_FAILED',
-          `the global tables cannot follow their topics: ${error.message}`,
-        )
-      },
-    )
+    const options = { ...isolation, signal: this.#stop.signal, includesNewPartitions: true, requiresSameLog: true }
+    this.#following = readRanges(kafka, followRanges, apply, options).catch((error: Error) => {
+      this.#error = new StreamsError('RESTORE_FAILED', `the global tables cannot follow their topics: ${error.message}`)
+    })
   }
 }

@@ -51,7 +51,7 @@ export async function restore(
     ranges.push({
       topic,
       partition,
-      from: table === undefined ? start : saved!.restoreOffset(table, topic, { from: start, to }),
+      from: table === undefined ? start : await saved!.restoreOffset(table, topic, { partition, from: start, to }),
       to,
     })
     if (table !== undefined) stores.get(names[at]!)!.load?.()
@@ -84,6 +84,7 @@ export async function follow(
   await readRanges(options.kafka, ranges, changelogApplier(task, options, offsets), {
     isolationLevel: options.isolationLevel,
     signal,
+    requiresSameLog: true,
   })
 }
 

@@ -1,4 +1,6 @@
+import type { LogPosition } from '@ottla/base'
 import type { Kafka, RecordMetadata } from '@ottla/client'
+import { findTruncation } from '@ottla/client/internal'
 import type { StateDir, StateTable, TableCheckpoint } from '@ottla/streams-state'
 import { StreamsError } from '../errors.ts'
 import type { Task } from '../runtime/task.ts'
@@ -16,7 +18,10 @@ const MAX_CHANGED_BYTES = 64 * 1024 * 1024
 
 type SavedTask = Pick<Task, 'partition' | 'tables'>
 
+type ChangelogPosition = Pick<LogPosition, 'offset' | 'leaderEpoch'>
+
 interface Range {
+  readonly partition: number
   readonly from: number
   readonly to: number
 }
@@ -27,7 +32,7 @@ export class SavedState {
   readonly #applicationId: string
   readonly #dir: StateDir
   /** The next offset of each changelog partition. null: not known, because the broker did not return it. */
-  readonly #offsets = new Map<string, number | null>()
+  readonly #offsets = new Map<string, ChangelogPosition | null>()
   /** The store of each changelog. */
   readonly #stores = new Map<string, StoreBuilder>()
   #nextSaveAt = 0
@@ -60,14 +65,17 @@ export class SavedState {
   }
 
   /** Returns the offset to restore from. A table whose checkpoint does not match the changelog is rebuilt. */
-  restoreOffset(table: StateTable, topic: string, { from, to }: Range): number {
+  async restoreOffset(table: StateTable, topic: string, { partition, from, to }: Range): Promise<number> {
     const { checkpoint } = table
     const { clock } = this.#kafka.engine.world
     const { layout, restoreOnlyWrites } = this.#stores.get(topic)!
     const isSame = checkpoint !== null && checkpoint.topicId === this.#topicIdOf(topic) && checkpoint.layout === layout
     const isInRange = isSame && checkpoint.offset >= from && checkpoint.offset <= to
-    if (isInRange && (checkpoint.offset === to || clock.now() - checkpoint.savedAt < MAX_CHECKPOINT_AGE_MS))
-      return checkpoint.offset
+    if (isInRange && (checkpoint.offset === to || clock.now() - checkpoint.savedAt < MAX_CHECKPOINT_AGE_MS)) {
+      const position = { partition, ...checkpoint }
+      if ((await findTruncation(this.#kafka.engine, topic, position, { isObservedEpoch: true })) === null)
+        return checkpoint.offset
+    }
     if (restoreOnlyWrites) this.#dir.beginLoad(table)
     else table.clear()
     return from
@@ -75,7 +83,12 @@ export class SavedState {
 
   /** The tables of this changelog partition are complete up to this offset. */
   restored(topic: string, partition: number, offset: number): void {
-    this.#offsets.set(`${topic}/${partition}`, offset)
+    this.#offsets.set(`${topic}/${partition}`, this.#positionAt(topic, partition, offset))
+  }
+
+  /** Produce responses carry no leader epoch. A stale one from the metadata costs at most a needless restore. */
+  #positionAt(topic: string, partition: number, offset: number): ChangelogPosition {
+    return { offset, leaderEpoch: this.#kafka.engine.metadata.topic(topic)?.partitions[partition]?.leaderEpoch ?? -1 }
   }
 
   /** Call with each response of the producer. */
@@ -84,7 +97,8 @@ export class SavedState {
     for (const [at, { topic, partition, offset }] of results.entries()) {
       if (results[at + 1]?.partition === partition) continue
       const id = `${topic}/${partition}`
-      if (this.#offsets.has(id)) this.#offsets.set(id, offset === null ? null : offset + 1)
+      if (this.#offsets.has(id))
+        this.#offsets.set(id, offset === null ? null : this.#positionAt(topic, partition, offset + 1))
     }
   }
 
@@ -138,11 +152,11 @@ export class SavedState {
     return tasks.flatMap(({ tables, partition }) =>
       Array.from(tables).flatMap(([store, table]) => {
         const topic = changelogTopic(this.#applicationId, store)
-        const offset = this.#offsets.get(`${topic}/${partition}`) ?? null
+        const position = this.#offsets.get(`${topic}/${partition}`) ?? null
         const { layout } = this.#stores.get(topic)!
-        return offset === null
+        return position === null
           ? []
-          : { table, checkpoint: { topicId: this.#topicIdOf(topic), offset, savedAt, layout } }
+          : { table, checkpoint: { topicId: this.#topicIdOf(topic), ...position, savedAt, layout } }
       }),
     )
   }

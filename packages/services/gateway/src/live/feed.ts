@@ -107,6 +107,10 @@ export class Feed {
       fetchMaxBytes: MIB,
       bufferBytes: 4 * MIB,
       isTraced: false,
+      onPositionReset: ({ topic, partition, reason }) => {
+        if (reason === 'recreated') throw topicRecreatedError(topic)
+        if (reason === 'truncated') throw new GatewayError(503, `${topic}-${partition} was truncated. Reconnect`)
+      },
       // Listeners report the gap when they fetch this offset themselves.
       onOversizedBatch: ({ partition, nextOffset }) => this.#skip(partition, nextOffset),
     })

@@ -3,7 +3,7 @@ import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { Rendered, View } from '../records/to-json.ts'
 import type { Backlog, Chunk } from './backlog.ts'
-import { cursorText, type TopicCursor } from './cursor.ts'
+import { advance, cursorText, type TopicCursor } from './cursor.ts'
 import type { Entry } from './entry.ts'
 import type { Feed, Subscriber, Tail } from './feed.ts'
 
@@ -115,7 +115,7 @@ export class Listener implements Subscriber {
       const topic = this.#topics[at]!
       const tail = topic.feed.tails[partition]!
       // All records of a new partition are new.
-      while (topic.offsets.length <= partition) topic.offsets.push(0)
+      while (topic.offsets.length <= partition) advance(topic, topic.offsets.length, 0)
       const offset = topic.offsets[partition]!
       if (offset < (this.#isInSnapshot ? (topic.snapshotEnds[partition] ?? 0) : tail.from))
         return this.#backlog.runLimited(this.caller, () => this.#readBacklog(topic, partition))
@@ -144,7 +144,7 @@ export class Listener implements Subscriber {
     const { chunk, topic, partition } = this.#chunk!
     const from = topic.offsets[partition]!
     if (chunk.gap !== null) {
-      topic.offsets[partition] = chunk.next
+      advance(topic, partition, chunk.next)
       this.#dropChunk()
       const json = JSON.stringify({ topic: topic.name, partition, from, to: chunk.next, reason: chunk.gap })
       return [{ type: 'gap', json, cursor: this.cursor }]
@@ -165,7 +165,7 @@ export class Listener implements Subscriber {
     const { key, value, keys } = this.#view
     const view = { key, value, decrypts: topic.feed.decrypts }
     const first = lowerBound(entries, topic.offsets[partition]!, (entry) => entry)
-    const rendered: (readonly [offset: number, source: Rendered])[] = []
+    const rendered: (readonly [record: Entry['record'], source: Rendered])[] = []
     let at = first
     for (let length = 0; at < entries.length && at < first + MAX_BATCH_RECORDS && length < MAX_BATCH_CHARS; at++) {
       const entry = entries[at]!
@@ -175,12 +175,12 @@ export class Listener implements Subscriber {
       }
       const rendering = entry.json(caller, view)
       const source = rendering instanceof Promise ? await rendering : rendering
-      rendered.push([entry.record.offset, source])
+      rendered.push([entry.record, source])
       length += source.json.length
     }
     const isShort = this.#topics.reduce((sum, { offsets }) => sum + offsets.length, 0) <= FEW_PARTITIONS
-    const events = rendered.map(([offset, source], index): LiveEvent => {
-      topic.offsets[partition] = offset + 1
+    const events = rendered.map(([{ offset, leaderEpoch }, source], index): LiveEvent => {
+      advance(topic, partition, offset + 1, leaderEpoch)
       // A client that stops at an omitted record must be able to resume after it.
       const hasCursor = isShort || index === rendered.length - 1 || source.isOmitted === true
       return {
@@ -190,7 +190,12 @@ export class Listener implements Subscriber {
         cursor: hasCursor ? this.cursor : null,
       }
     })
-    topic.offsets[partition] = entries[at]?.record.offset ?? next ?? entries.at(-1)!.record.offset + 1
+    const unread = entries[at]?.record
+    const last = entries.at(-1)?.record
+    if (unread !== undefined) advance(topic, partition, unread.offset, unread.leaderEpoch)
+    else if (next === null || next - 1 === last?.offset) advance(topic, partition, last!.offset + 1, last!.leaderEpoch)
+    // The chunk ends with markers or aborted records, whose epoch is not known here.
+    else advance(topic, partition, next, caller.kafka.engine.metadata.leader(topic.name, partition)?.leaderEpoch)
     return events
   }
 

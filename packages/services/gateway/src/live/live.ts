@@ -1,6 +1,8 @@
 /** Fans out live records to many listeners, independently of the transport. */
 
+import { forEachConcurrently } from '@ottla/base'
 import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
+import { findTruncation } from '@ottla/client/internal'
 import { credentialsKey } from '@ottla/http/auth'
 import { Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
@@ -14,6 +16,7 @@ import { Listener, type ListenerView, type TopicSubscription } from './listener.
 const MAX_TOPICS = 10
 /** The cursor must fit into a header. */
 const MAX_PARTITIONS = 500
+const CONCURRENT_EPOCH_CHECKS = 8
 /** Each feed has its own connections and buffer. */
 const FEED_QUOTA = { resource: 'topics with listeners', capacity: 1000, perPrincipal: 100 }
 /** The memory for the newest records of all feeds. */
@@ -67,8 +70,8 @@ export class FeedManager {
     }
     this.#feedQuota.check(caller, starts.filter(({ info }) => !this.#feeds.has(keyOf(caller, info))).length)
     if (caller.endReason !== null) throw caller.endReason
-    const topics = starts.map(({ info, ends, name, id, offsets, snapshotEnds, starts: first }) => {
-      return { name, id, offsets, snapshotEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
+    const topics = starts.map(({ info, ends, name, id, offsets, epochs, snapshotEnds, starts: first }) => {
+      return { name, id, offsets, epochs, snapshotEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
     })
     const listener = new Listener(caller, topics, isInSnapshot, options, this.#backlog)
     for (const [at, { decrypts, ends }] of starts.entries()) topics[at]!.feed.join(listener, decrypts, ends.length)
@@ -122,14 +125,21 @@ async function startOf(
   if (cursor === null) {
     const found = from === 'latest' ? ends : await offsetsOf(kafka, info, from instanceof Date ? from : 'start')
     const offsets = found.map((offset, partition) => (offset < 0 ? ends[partition]! : offset))
-    return { ...common, offsets, starts: isInSnapshot ? [...offsets] : [] }
+    const epochs = info.partitions.map(({ leaderEpoch }) => leaderEpoch)
+    return { ...common, offsets, epochs, starts: isInSnapshot ? [...offsets] : [] }
   }
-  const { id, offsets } = cursor.topics.find((topic) => topic.name === name)!
+  const { id, offsets, epochs } = cursor.topics.find((topic) => topic.name === name)!
   if (id !== common.id) throw topicRecreatedError(name)
   if (offsets.some((offset, partition) => offset > (ends[partition] ?? -1))) {
     throw new GatewayError(416, `The cursor is past the end of ${name}. Reconnect without it`)
   }
-  return { ...common, offsets, starts: [] }
+  await forEachConcurrently(epochs.entries(), CONCURRENT_EPOCH_CHECKS, async ([partition, leaderEpoch]) => {
+    if (leaderEpoch >= info.partitions[partition]!.leaderEpoch) return
+    const position = { partition, offset: offsets[partition]!, leaderEpoch }
+    if ((await findTruncation(kafka.engine, name, position, { isObservedEpoch: true })) !== null)
+      throw new GatewayError(416, `${name}-${partition} has lost records before the cursor. Reconnect without it`)
+  })
+  return { ...common, offsets, epochs, starts: [] }
 }
 
 async function offsetsOf(kafka: Kafka, topic: TopicInfo, position: OffsetPosition): Promise<number[]> {
