@@ -77,6 +77,11 @@ export class DirectoryAssignments implements MetadataPublisher {
     for (const name of this.#missingAtStartup) if (!waiting.has(name)) this.#missingAtStartup.delete(name)
   }
 
+  /** True until the controller has accepted the report of the logs that were missing at startup. */
+  get hasUnreportedLoss(): boolean {
+    return this.#missingAtStartup.size > 0
+  }
+
   onMetadataUpdate(delta: MetadataDelta): void {
     if (delta.topics === null || !this.#isRegistered) return
     const { leaders, followers } = delta.topics.localChanges(this.#broker.id)

@@ -18,3 +18,14 @@ export function missingLogs(topics: TopicsImage, brokerId: number, logs: LogMana
     }),
   )
 }
+
+/** The partitions (`topic-partition`) whose only replica is on this broker, but has no log. */
+export function missingSoleReplicas(topics: TopicsImage, brokerId: number, logs: LogManager): string[] {
+  return [...topics.topicsById.values()].flatMap(({ name, partitions }) =>
+    [...partitions]
+      .filter(
+        ([index, { replicas }]) => replicas.length === 1 && replicas[0] === brokerId && logs.get(name, index) === null,
+      )
+      .map(([index]) => `${name}-${index}`),
+  )
+}

@@ -1,7 +1,8 @@
 /** Crashes of all nodes, lost disks, damage and full disks. A replica with all records leads, and the others heal. */
-import { type Logger, silentLogger } from '@ottla/base'
+import { type Logger, silentLogger, sleep } from '@ottla/base'
+import { BrokerLifecycle } from '@ottla/broker'
 import { checkHealth } from '@ottla/client/internal'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
 const IDS = [1, 2, 3]
@@ -273,6 +274,29 @@ describe('after a crash of all nodes', () => {
       expect(await read(cluster, 21)).toEqual([...VALUES, 'later'])
     },
   )
+
+  it('a broker warns that the only replica of a partition has no log', async () => {
+    const { cluster, lines } = await start({ 'min.insync.replicas': '1' }, SEPARATE, [1])
+    await cluster.stop(1)
+    deleteFiles(cluster.disk(1), '/kafka/orders-0/')
+    await startEach(cluster, [1])
+    expect(lines).toContainEqual(expect.stringMatching(/^warn .*only replica.*orders-0/))
+  })
+
+  it('a missing log is not forgotten if the startup that has recreated it fails before the registration', async () => {
+    const { cluster } = await start({}, SEPARATE)
+    for (const id of [3, 2, 1]) await cluster.stop(id)
+    deleteFiles(cluster.disk(1), '/kafka/orders-0/')
+    vi.spyOn(BrokerLifecycle.prototype, 'start').mockImplementationOnce(async () => {
+      await sleep(cluster.clock, 1000)
+      throw new Error('the registration has timed out')
+    })
+    await expect(startEach(cluster, [1])).rejects.toThrow('timed out')
+    cluster.kill(1)
+    await startEach(cluster, [1])
+    await startEach(cluster, [2, 3])
+    expect(await read(cluster)).toEqual(VALUES)
+  })
 
   it('if all disks are lost, the partition restarts empty', async () => {
     const { cluster } = await start({}, SEPARATE)

@@ -11,6 +11,7 @@ import {
   MetadataView,
   mayOpenLater,
   missingLogs,
+  missingSoleReplicas,
   RecoveredPartitions,
   SelfFencing,
 } from '@ottla/broker'
@@ -107,9 +108,10 @@ export class NodeBroker {
       checkedTopics,
       summarizer: world.summarizer ?? null,
     })
-    replaceStorageCloser(() => closeLogs(logs, storage, broker))
+    replaceStorageCloser(() => closeLogs(logs, storage, broker, assignments?.hasUnreportedLoss === true))
     const { topics } = loader.image
     await logs.renameStrayLogs((stored) => isReplicaOf(topics, config.nodeId, stored))
+    warnOfMissingSoleReplicas(broker, topics)
     const missing = missingLogs(topics, config.nodeId, logs)
     // These replicas will be reported as incomplete, while the others stay eligible. Their logs are about to be
     // recreated, so after a crash the next startup could not detect that they were missing.
@@ -195,6 +197,14 @@ export class NodeBroker {
   }
 }
 
+function warnOfMissingSoleReplicas({ id, logger, replicas }: Broker, topics: MetadataImage['topics']): void {
+  const partitions = missingSoleReplicas(topics, id, replicas.logs)
+  if (partitions.length === 0) return
+  const message =
+    'the only replica of these partitions has no log. If they had records, restore their directories or a backup'
+  logger.log('warn', message, { partitions })
+}
+
 function recoveryReportOf(logs: LogManager): RecoveryReport | null {
   const { flushedEpoch, suspectPartitions: suspect } = logs.flushMarkers
   if (suspect.length === 0) return null
@@ -243,9 +253,16 @@ async function openLogs(
   })
 }
 
-async function closeLogs(logs: LogManager, storage: Storage, { brokerEpoch }: Broker): Promise<void> {
+async function closeLogs(
+  logs: LogManager,
+  storage: Storage,
+  { brokerEpoch }: Broker,
+  hasUnreportedLoss: boolean,
+): Promise<void> {
   const { metadataDir, logDirs } = storage
   // If the broker never registered, keep the epoch of the previous run.
-  await logs.shutdown(brokerEpoch < 0 ? logs.flushMarkers.intactEpoch : brokerEpoch)
+  const epoch = brokerEpoch < 0 ? logs.flushMarkers.intactEpoch : brokerEpoch
+  // Missing logs have been recreated empty, so the next startup would take them for complete.
+  await logs.shutdown(hasUnreportedLoss ? -1 : epoch)
   if (!logDirs.includes(metadataDir)) await metadataDir.close()
 }

@@ -75,3 +75,14 @@ it('a timestamp in the future does not keep an uploaded segment on the disk', as
   expect(t.log().localStartOffset).toBe(1)
   expect(await t.read()).toEqual(['0:early'])
 })
+
+it('the only replica reports that it has lost its log, although the store still has its segments', async () => {
+  const t = await TieredCluster.start()
+  await t.write(2)
+  await t.allRemote()
+  await t.cluster.stop(1)
+  await t.run(t.cluster.disk(1).removeDir('/kafka/history-0'))
+  await t.run(t.cluster.start(1))
+  await t.pass(10_000)
+  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('has restarted at offset 0') }])
+})

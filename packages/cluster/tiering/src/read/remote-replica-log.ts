@@ -15,7 +15,7 @@ import {
 import { batchMagic, batchSizeInBytes, ErrorCode, isTransactional } from '@ottla/protocol'
 import type { TieringBroker, TieringContext } from '../context.ts'
 import { remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/lineage.ts'
-import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segments.ts'
+import { type PartitionSegments, type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 import { BadObjectError } from '../store/layout.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
 import { CopyVerifier } from './copy-verifier.ts'
@@ -69,7 +69,17 @@ export class RemoteReplicaLog implements RemoteLog {
       return `offset ${this.#lost.offset} cannot be read from the object store: ${this.#lost.message}`
     if (this.uploadProblem !== null && this.#partition.isLeader)
       return `segments cannot be uploaded: ${this.uploadProblem}`
+    if (this.#hasLostHistory())
+      return 'the log was lost and has restarted at offset 0. Its earlier segments are still in the object store until retention passes their offsets, but cannot be served'
     return this.verifier.problem
+  }
+
+  #hasLostHistory(): boolean {
+    if (!this.#partition.isLeader || !this.#isLoaded || this.#log.logStartOffset > 0) return false
+    const firstEpoch = this.#log.epochForOffset(0)
+    return this.#segments.all.some(
+      ({ state, epochs }) => state === SegmentState.COPY_FINISHED && epochs.every(({ epoch }) => epoch < firstEpoch),
+    )
   }
 
   /** Retries the read that has failed, so that a restored object is noticed even if no client reads it. */
