@@ -7,6 +7,7 @@ import { version } from '../harness/options.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
 import { clusterChecks } from './admin/cluster.ts'
 import { commandChecks } from './admin/commands.ts'
+import { deadLetterChecks } from './admin/dead-letters.ts'
 import { groupChecks } from './admin/groups.ts'
 import { recorded, uncalled } from './admin/recorded.ts'
 import { securityChecks } from './admin/security.ts'
@@ -52,7 +53,13 @@ async function servedOrRefused(check: StagedChecks[string]): Promise<void> {
   }
 }
 
-const staged: StagedChecks = { ...topicChecks, ...groupChecks, ...clusterChecks, ...securityChecks }
+const staged: StagedChecks = {
+  ...topicChecks,
+  ...groupChecks,
+  ...clusterChecks,
+  ...securityChecks,
+  ...deadLetterChecks,
+}
 // These come first, because they print all topics and groups.
 for (const [name, check] of Object.entries(commandChecks(server.plain, ottla.plain))) test(name, check)
 

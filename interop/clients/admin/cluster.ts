@@ -20,6 +20,14 @@ export const clusterChecks: StagedChecks = {
     await refused(cluster.updateFeatures({ 'metadata.version': 1000 }), 'INVALID_UPDATE_VERSION')
   },
 
+  'changes of voters that the quorum refuses': async ({ admin: { cluster } }) => {
+    const [voter] = (await cluster.quorum()).voters
+    const isDynamic = (await cluster.features()).some(({ name, level }) => name === 'kraft.version' && level > 0)
+    await refused(cluster.addVoter(voter!), isDynamic ? 'DUPLICATE_VOTER' : 'UNSUPPORTED_VERSION')
+    const stranger = { nodeId: 9, directoryId: 'ZuH1bTDpQdGRAxe4S5-sdw' }
+    await refused(cluster.removeVoter(stranger), isDynamic ? 'VOTER_NOT_FOUND' : 'UNSUPPORTED_VERSION')
+  },
+
   'log directories': async ({ admin: { cluster, replicas, topics }, logDirs }) => {
     await topics.create('stored')
     const at = async (): Promise<string | undefined> =>

@@ -1,6 +1,8 @@
 // An admin that remembers which of its functions were called. So `admin.ts` can find functions without a check.
 import { Admin, type Kafka } from '@ottla/client'
 
+/** Apache Kafka cannot be the target of a mirror. The stage cluster/mirror tests mirrors. */
+const OTTLA_ONLY = /^(mirrors\.|configs\.defaultAt$)/
 const called = new Set<string>()
 const PARTS = Object.keys(new Admin(null as never)) as (keyof Admin)[]
 
@@ -26,5 +28,5 @@ export function uncalled(): string[] {
     Object.getOwnPropertyNames(Object.getPrototypeOf(admin[name]))
       .filter((key) => key !== 'constructor')
       .map((key) => `${name}.${key}`),
-  ).filter((name) => !called.has(name))
+  ).filter((name) => !called.has(name) && !OTTLA_ONLY.test(name))
 }
