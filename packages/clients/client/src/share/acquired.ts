@@ -1,3 +1,4 @@
+import type { Logger } from '@ottla/base'
 import { type ShareFetchResponsePartitionData, toSingleBuffer } from '@ottla/protocol'
 import { BatchReader } from '../consumer/batch-reader.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
@@ -14,18 +15,31 @@ export interface AcquiredOffset {
 }
 
 /** The broker sends whole batches. Only the offsets in `acquiredRecords` are for this member. */
-export function* acquiredIn(topic: string, data: ShareFetchResponsePartitionData): Generator<AcquiredOffset> {
+export function* acquiredIn(
+  topic: string,
+  data: ShareFetchResponsePartitionData,
+  logger: Logger,
+): Generator<AcquiredOffset> {
   if (data.acquiredRecords.length === 0) return
   const reader = new BatchReader(topic, data.partitionIndex, true)
   const records: ConsumerRecord[] = []
   reader.position = data.acquiredRecords[0]!.firstOffset
   reader.start({ bytes: toSingleBuffer(data.records ?? []), aborted: null })
   const oversized: (readonly [from: number, to: number])[] = []
+  const warn = (message: string): void =>
+    logger.log('warn', message, {
+      topic,
+      partition: data.partitionIndex,
+      offset: reader.position,
+      reason: reader.error,
+    })
   let hasMore = reader.read(records, Infinity)
   for (; reader.exceedsLimit; hasMore = reader.read(records, Infinity)) {
+    warn('an oversized batch is rejected')
     oversized.push([reader.position, reader.batchEnd])
     reader.skipBatch()
   }
+  if (reader.error !== null) warn('a corrupt batch is released, which counts toward its delivery limit')
   // Offsets past the last decoded record are released for redelivery instead of being acknowledged as gaps.
   const readUntil = hasMore || reader.error !== null ? reader.position : Infinity
   const missing = (offset: number): Acknowledge => {

@@ -122,8 +122,9 @@ it('rejects the records of an oversized batch, and releases those from a corrupt
     session.close()
     return ShareFetchResponseType.create()
   }
+  const warnings: string[] = []
   const engine = {
-    world: nodeWorld({ logger: silentLogger }),
+    world: { ...nodeWorld({}), logger: { log: (_: string, message: string) => warnings.push(message) } },
     cpu: null,
     attempt,
     forget: () => {},
@@ -143,6 +144,7 @@ it('rejects the records of an oversized batch, and releases those from a corrupt
   })
   session.read([{ topic: 't', topicId: TOPIC_ID, partition: 0 }])
   await session.run()
+  expect(warnings).toEqual([expect.stringContaining('oversized'), expect.stringContaining('corrupt')])
   expect(sent).toMatchObject([
     { firstOffset: 0, lastOffset: 0, acknowledgeTypes: [Acknowledge.reject] },
     { firstOffset: 1, lastOffset: 1, acknowledgeTypes: [Acknowledge.accept] },

@@ -178,7 +178,7 @@ export class ShareSession {
     if (data.acquiredRecords.length === 0) return
     const acquired: AcquiredRecord[] = []
     const now = this.#engine.world.clock.monotonic()
-    for (const { offset, deliveryCount, found } of acquiredIn(partition.topic, data)) {
+    for (const { offset, deliveryCount, found } of acquiredIn(partition.topic, data, this.#engine.world.logger)) {
       if (typeof found === 'number') {
         this.#queueAcknowledgement(partition, { offset, acknowledgeType: found })
         continue

@@ -86,3 +86,13 @@ it('the only replica reports that it has lost its log, although the store still 
   await t.pass(10_000)
   expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('has restarted at offset 0') }])
 })
+
+it('a share consumer reports a missing remote segment', async () => {
+  const t = await TieredCluster.start({ properties: { 'share.coordinator.state.topic.num.partitions': '1' } })
+  await t.write(1)
+  await t.allRemote()
+  t.bucket.objects.clear()
+  await t.run(t.admin.configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } }))
+  const running = t.kafka.shareConsumer({ groupId: 'g', topics: [AT.topic] }).run(() => {})
+  await expect(t.run(running)).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+})

@@ -218,7 +218,7 @@ async function fetchFrom(
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       throw brokerError(errorCode, errorMessage, { request: 'ShareFetch', topic: topic.name })
     }
-    for (const one of errorCode === ErrorCode.NONE ? acquiredIn(topic.name, data) : []) {
+    for (const one of errorCode === ErrorCode.NONE ? acquiredIn(topic.name, data, engine.world.logger) : []) {
       if (typeof one.found !== 'number') records.push({ record: one.found, deliveryCount: one.deliveryCount })
       const acknowledgeType = typeof one.found === 'number' ? one.found : Acknowledge.accept
       addOffset(ranges, partition, one.offset, acknowledgeType)
