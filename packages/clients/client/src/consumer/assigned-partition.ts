@@ -192,6 +192,7 @@ export class AssignedPartition {
     this.fetchGeneration++
     this.caughtUp = false
     this.#chunks = []
+    this.#reader.release()
     this.#isChunkOpen = false
     this.#bufferedBytes = 0
     this.fetchedEpoch = leaderEpoch

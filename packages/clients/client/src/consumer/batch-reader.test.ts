@@ -1,5 +1,12 @@
-import { BatchBuilder, CompressionCodec, ControlRecordType, endTxnMarkerBatch, setBaseOffset } from '@ottla/protocol'
-import { expect, it } from 'vitest'
+import {
+  BatchBuilder,
+  CompressionCodec,
+  ControlRecordType,
+  endTxnMarkerBatch,
+  RecordCursor,
+  setBaseOffset,
+} from '@ottla/protocol'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { AssignedPartition } from './assigned-partition.ts'
 import { BatchReader } from './batch-reader.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -67,4 +74,24 @@ it('a record with too many headers is an error, unless the application wants to 
   const skipped: object[] = []
   expect(partitionWith(batches, skipped).read(10)).toMatchObject([{ offset: 0 }, { offset: 2 }])
   expect(skipped).toMatchObject([{ topic: 'orders', offset: 1, nextOffset: 2 }])
+})
+
+it.each(['a full list', 'a seek'])('retains no decompressed batch after %s, and loses no record', (event) => {
+  const open = vi.spyOn(RecordCursor.prototype, 'open')
+  onTestFinished(() => open.mockRestore())
+  const batches = [0, 2, 4].map((baseOffset) => {
+    const builder = new BatchBuilder({ codec: CompressionCodec.ZSTD, baseOffset })
+    builder.append(1, null, null)
+    builder.append(1, null, Buffer.alloc(24 << 20))
+    return builder.build()
+  })
+  const partition = partitionWith(batches)
+  const records = partition.read(event === 'a seek' ? 1 : Infinity)
+  if (event === 'a seek') {
+    partition.seek(1)
+    partition.add({ bytes: Buffer.concat(batches), aborted: null })
+  }
+  expect((open.mock.contexts[0] as RecordCursor).bytes.length).toBe(0)
+  while (partition.hasRecords) records.push(...partition.read(Infinity))
+  expect(records.map(({ offset }) => offset)).toEqual([0, 1, 2, 3, 4, 5])
 })

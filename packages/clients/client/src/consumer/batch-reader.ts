@@ -28,6 +28,8 @@ export interface Chunk {
  * each decompress to many megabytes.
  */
 const MAX_LIST_BYTES = 64 * 1024 * 1024
+/** A larger batch leaves so little room in a list that it would be decompressed too often. */
+const MAX_REOPENED_BYTES = 48 * 1024 * 1024
 /** The estimated memory of a record or header object, including its buffer views. */
 const OBJECT_BYTES = 256
 
@@ -43,6 +45,7 @@ export class BatchReader {
   #chunkPosition = 0
   /** True while the cursor is inside a batch. */
   #isBatchOpen = false
+  #batchPosition = 0
   #batchEnd = 0
   #leaderEpoch = -1
   #aborted: AbortedBatches | null = null
@@ -86,6 +89,17 @@ export class BatchReader {
     this.position = Math.max(this.position, this.#batchEnd)
     this.error = null
     this.exceedsLimit = false
+    this.#closeBatch()
+  }
+
+  /** Releases the chunk and its decompressed batch. Call `start` before the next `read`. */
+  release(): void {
+    this.#chunk = null
+    this.#closeBatch()
+  }
+
+  #closeBatch(): void {
+    this.#cursor.close()
     this.#isBatchOpen = false
   }
 
@@ -108,6 +122,11 @@ export class BatchReader {
       if (this.#isBatchOpen) this.#readBatch(records, limit)
       if (this.error !== null) return false
     }
+    // Otherwise every partition of a consumer could retain a large batch until its next turn.
+    if (this.isListFull && this.#isBatchOpen && this.#cursor.bytes.length <= MAX_REOPENED_BYTES) {
+      this.#chunkPosition = this.#batchPosition
+      this.#closeBatch()
+    }
     return true
   }
 
@@ -121,8 +140,7 @@ export class BatchReader {
     while (records.length < limit && bytes < MAX_LIST_BYTES) {
       if (!cursor.next()) {
         this.#copyCursorError()
-        cursor.close()
-        this.#isBatchOpen = false
+        this.#closeBatch()
         // Compaction may have removed the last records of the batch.
         if (cursor.error === null) this.position = Math.max(this.position, this.#batchEnd)
         break
@@ -180,6 +198,7 @@ export class BatchReader {
       this.#batchEnd = batchLastOffset(bytes, at) + 1
       this.#leaderEpoch = batchLeaderEpoch(bytes, at)
       if (this.#batchEnd > this.position && this.#isVisible(bytes, at)) {
+        this.#batchPosition = at
         this.#isBatchOpen = this.#cursor.open(bytes, at, this.#limits)
         this.#copyCursorError()
         this.#listBytes += this.#cursor.work

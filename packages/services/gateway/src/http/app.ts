@@ -37,6 +37,8 @@ const MEMORY_QUOTA = {
   capacity: 128 * 1024 * 1024,
   perToken: 2 * MAX_BODY_BYTES,
 }
+/** A user's half fits the largest batch together with its JSON. */
+const READ_QUOTA = { resource: 'bytes of records in open reads', capacity: 512 * 1024 * 1024 }
 const TOKEN_QUERY = { token: 'A token from `POST /tokens`, for clients that cannot set `Authorization`.' }
 
 interface AppOptions extends ImpersonationOptions {
@@ -54,6 +56,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
   }
   const app = createApi<object, Sender>({ onError })
   const memoryQuota = new Quota(MEMORY_QUOTA)
+  const readQuota = new Quota(READ_QUOTA)
   const eventMemory = new EventMemory(memoryQuota, MEMORY_QUOTA.perToken)
   const shared = { meters, clock, eventMemory, tokenProducers: new TokenProducers() }
   const middleware = [
@@ -75,7 +78,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
   for (const route of routes) {
     app.on(route.method, route.path, ...middleware, async (c) => {
       if (c.env.incoming.method === 'HEAD') throw new GatewayError(405, 'Use GET. HEAD would lose the records')
-      using memory = new RequestMemory(memoryQuota, c.get('user'))
+      using memory = new RequestMemory(memoryQuota, readQuota, c.get('user'))
       const control = await fetchControlResources(c.get('user').caller.kafka.engine)
       const exchange = new Exchange(c, shared, memory, control)
       checkParameters(exchange.params, exchange.query, route.query ?? {})

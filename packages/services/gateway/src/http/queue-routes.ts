@@ -56,8 +56,14 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
   const group = exchange.params['group']!
   const body = await exchange.json(Receive)
   requireUserTopic(body.topic, exchange.control)
-  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic) }
-  const received = await queues.receive(caller, { ...body, group, isDisconnected: () => exchange.isDisconnected })
+  const reserve = exchange.memory.reserveRead
+  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic), reserve }
+  const received = await queues.receive(caller, {
+    ...body,
+    group,
+    reserve,
+    isDisconnected: () => exchange.isDisconnected,
+  })
   if (received === null) return { json: '{"records":[],"receipt":null}' }
   // If the records never reach this caller, release them instead of letting their locks expire.
   const release = (): void =>
@@ -68,7 +74,7 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
     let length = 0
     for (const { record, deliveryCount } of received.records) {
       // As bytes, the rest cannot be much larger than it is in Kafka.
-      const shown = length > MAX_RESPONSE_CHARS ? AS_BYTES : view
+      const shown = length > MAX_RESPONSE_CHARS ? { ...AS_BYTES, reserve } : view
       const error =
         length > MAX_RESPONSE_CHARS ? ',"error":"the response is too large to decode it. Lower maxRecords"' : ''
       const { json } = await recordJson(caller, record, shown, `,"deliveryCount":${deliveryCount}${error}`)

@@ -5,7 +5,7 @@ import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
-import { readAt, requirePartition, sizeOf } from '../records/read.ts'
+import { readAt, requirePartition, sizeOfAll } from '../records/read.ts'
 import { type KeyOrValue, MAX_RECORD_BYTES, mayDecrypt, partJson, recordJson } from '../records/to-json.ts'
 import type { Outgoing } from '../records/write.ts'
 import { checkGrant, grantedKeys, tokenExpiredError } from '../tokens.ts'
@@ -117,7 +117,8 @@ async function read(exchange: Exchange): Promise<Reply> {
   const untilMs = clock.monotonic() + integerParameter(query, 'waitMs', 0, [0, 30_000])
   const location = { topic, partition }
   await requirePartition(caller.kafka, topic, partition)
-  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic) }
+  const reserve = exchange.memory.reserveRead
+  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic), reserve }
   const from = query.get('offset') ?? 'earliest'
   let next =
     from === 'earliest' || from === 'latest'
@@ -130,17 +131,14 @@ async function read(exchange: Exchange): Promise<Reply> {
   const rendered: string[] = []
   for (let length = 0; ; ) {
     const offset = next
-    const found = await readAt(caller, location, offset, FETCH_BYTES)
+    const found = await readAt(caller, location, offset, FETCH_BYTES, reserve)
     if (grant !== null && clock.now() >= grant.expiresAt) throw tokenExpiredError()
     next = found.next
     if (found.gap !== null) {
       return { json: JSON.stringify({ records: [], next, gap: { from: offset, to: next, reason: found.gap } }) }
     }
-    // The records stay in memory while the request waits for CPU time. The cap keeps every batch readable.
-    const heldBytes = Math.min(
-      MAX_RECORD_BYTES,
-      found.records.reduce((sum, record) => sum + sizeOf(record), 0),
-    )
+    // Unlike the read quota, this one also limits each token. The cap keeps every batch readable.
+    const heldBytes = Math.min(MAX_RECORD_BYTES, sizeOfAll(found.records))
     exchange.memory.reserve(heldBytes)
     for (const record of found.records) {
       if (rendered.length === limit || length > MAX_RESPONSE_CHARS) {
@@ -153,6 +151,7 @@ async function read(exchange: Exchange): Promise<Reply> {
       length += json.length
     }
     exchange.memory.reserve(-heldBytes)
+    exchange.memory.releaseReads()
     if (rendered.length > 0 || clock.monotonic() >= untilMs || exchange.isDisconnected) break
     if (next === offset) await sleep(clock, Math.min(POLL_INTERVAL_MS, untilMs - clock.monotonic()))
   }

@@ -10,11 +10,14 @@ export class RequestMemory {
   /** Set once Kafka has stored records. Rejecting the response then would make the client write them again. */
   mustRespond = false
   readonly #quota: Quota
+  readonly #readQuota: Quota
   readonly #owner: QuotaOwner
   #reservedBytes = 0
   #encodedBytes = 0
+  #readBytes = 0
 
-  constructor(quota: Quota, owner: QuotaOwner) {
+  constructor(quota: Quota, readQuota: Quota, owner: QuotaOwner) {
+    this.#readQuota = readQuota
     this.#quota = quota
     this.#owner = owner
   }
@@ -23,6 +26,17 @@ export class RequestMemory {
   readonly reserve = (bytes: number): void => {
     this.#quota.acquire(this.#owner, bytes)
     this.#reservedBytes += bytes
+  }
+
+  /** For fetched records and their JSON, which stay in memory while the request waits for CPU time. */
+  readonly reserveRead = (bytes: number): void => {
+    this.#readQuota.acquire(this.#owner, bytes)
+    this.#readBytes += bytes
+  }
+
+  releaseReads(): void {
+    this.#readQuota.release(this.#owner, this.#readBytes)
+    this.#readBytes = 0
   }
 
   /** The defaults of a schema can make encoded records much larger than the body. */
@@ -42,6 +56,7 @@ export class RequestMemory {
   }
 
   [Symbol.dispose](): void {
+    this.releaseReads()
     this.#quota.release(this.#owner, this.#reservedBytes)
   }
 }

@@ -8,6 +8,7 @@ import { type Consumer, type ConsumerRecord, KafkaError, type TopicInfo } from '
 import { topicRights } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
+import { detach } from '../records/detach.ts'
 import { fetchTopic } from '../records/read.ts'
 import { mayDecrypt } from '../records/to-json.ts'
 import { Entry } from './entry.ts'
@@ -126,7 +127,7 @@ export class Feed {
 
   #add(records: readonly ConsumerRecord[]): void {
     while (this.#size > TAIL_BYTES) this.evictOldest()
-    const entries = records.map((record) => new Entry(record))
+    const entries = detach(records).map((record) => new Entry(record))
     const { partition, offset } = records.at(-1)!
     const tail = this.tails[partition]!
     const size = entries.reduce((sum, entry) => sum + entry.size, 0)

@@ -7,10 +7,17 @@ import { randomUuid, sleep, type Timer, type Uuid } from '@ottla/base'
 import { type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
 import { Acknowledge, acquiredIn, broker, brokerError, ShareMember } from '@ottla/client/internal'
 import { Quota } from '@ottla/http/light'
-import { ErrorCode, ShareAcknowledgeRequestType, ShareFetchRequestType, type ShareFetchResponse } from '@ottla/protocol'
+import {
+  ErrorCode,
+  ShareAcknowledgeRequestType,
+  ShareFetchRequestType,
+  type ShareFetchResponse,
+  type ShareFetchResponsePartitionData,
+} from '@ottla/protocol'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { fetchTopic } from '../records/read.ts'
+import { detach } from '../records/detach.ts'
+import { fetchTopic, sizeOfAll } from '../records/read.ts'
 import { addOffset, endSession, type Receipt } from './receipt.ts'
 
 /** Each session holds a broker connection. */
@@ -40,6 +47,8 @@ export interface ReceiveOptions {
   readonly topic: string
   readonly maxRecords: number
   readonly waitMs: number
+  /** Is told the memory that the receive retains. If it throws, the session ends, which releases the records. */
+  readonly reserve: (bytes: number) => void
   readonly isDisconnected: () => boolean
 }
 
@@ -179,9 +188,9 @@ const EXPIRED_RECEIPT_ERRORS: readonly number[] = [
 ]
 
 async function fetchFrom(
-  { kafka: { engine } }: Caller,
+  { kafka: { engine }, cpu }: Caller,
   { brokerId, memberId, topic }: { readonly brokerId: number; readonly memberId: Uuid; readonly topic: TopicInfo },
-  { group: groupId, maxRecords, waitMs }: ReceiveOptions,
+  { group: groupId, maxRecords, waitMs, reserve }: ReceiveOptions,
 ): Promise<Received | null> {
   const partitions = topic.partitions
     .filter(({ leader }) => leader === brokerId)
@@ -213,16 +222,22 @@ async function fetchFrom(
   }
   const records: Received['records'][number][] = []
   const ranges: Receipt['ranges'] = []
+  const collect = (data: ShareFetchResponsePartitionData): void => {
+    const views: Received['records'][number][] = []
+    for (const { offset, found, deliveryCount } of acquiredIn(topic.name, data, engine.world.logger)) {
+      if (typeof found !== 'number') views.push({ record: found, deliveryCount })
+      addOffset(ranges, data.partitionIndex, offset, typeof found === 'number' ? found : Acknowledge.accept)
+    }
+    const detached = detach(views.map(({ record }) => record))
+    reserve(sizeOfAll(detached))
+    for (const [at, record] of detached.entries()) records.push({ ...views[at]!, record })
+  }
   for (const data of response.responses[0]?.partitions ?? []) {
-    const { errorCode, errorMessage, partitionIndex: partition } = data
+    const { errorCode, errorMessage } = data
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       throw brokerError(errorCode, errorMessage, { request: 'ShareFetch', topic: topic.name })
     }
-    for (const one of errorCode === ErrorCode.NONE ? acquiredIn(topic.name, data, engine.world.logger) : []) {
-      if (typeof one.found !== 'number') records.push({ record: one.found, deliveryCount: one.deliveryCount })
-      const acknowledgeType = typeof one.found === 'number' ? one.found : Acknowledge.accept
-      addOffset(ranges, partition, one.offset, acknowledgeType)
-    }
+    if (errorCode === ErrorCode.NONE && data.acquiredRecords.length > 0) await cpu.run(() => collect(data))
   }
   const receipt = { brokerId, memberId, topicId: topic.id, ranges }
   if (records.length > 0) return { records, receipt, lockMs: response.acquisitionLockTimeoutMs }

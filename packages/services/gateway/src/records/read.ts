@@ -4,6 +4,7 @@ import { type ConsumerRecord, type Kafka, KafkaError, type TopicInfo, type Topic
 import { BatchReader, fetchBatches } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
+import { detach } from './detach.ts'
 
 const MAX_RECORDS = 10_000
 /** The estimated overhead per record. */
@@ -20,13 +21,14 @@ export interface ReadResult {
 
 /**
  * Returns committed records from `offset` on. It does not wait for new ones. Rejects with GatewayError 416 for an
- * offset after the end, or with a KafkaError.
+ * offset after the end, or with a KafkaError. `reserve` is told the memory that the read retains, and may throw.
  */
 export async function readAt(
   { kafka, cpu }: Caller,
   location: TopicPartition,
   offset: number,
   maxBytes: number,
+  reserve: (bytes: number) => void = () => {},
 ): Promise<ReadResult> {
   const { topic, partition } = location
   const fetched = await fetchBatches(kafka.engine, location, offset, maxBytes, { isCommitted: true }).catch(
@@ -42,13 +44,16 @@ export async function readAt(
   }
   if (fetched.bytes.length === 0) return { records: [], next: Math.max(offset, fetched.end), gap: null }
   const reader = new BatchReader(topic, partition, true)
-  const records: ConsumerRecord[] = []
+  reserve(fetched.bytes.length)
   reader.position = offset
   reader.start(fetched)
-  await cpu.run(() => {
-    reader.read(records, MAX_RECORDS)
+  const records = await cpu.run(() => {
+    const views: ConsumerRecord[] = []
+    reader.read(views, MAX_RECORDS)
+    const detached = detach(views)
     // Records with very many headers are slow to measure, so their sizes are cached within the caller's quota.
-    for (const record of records) sizeOf(record)
+    reserve(sizeOfAll(detached))
+    return detached
   })
   const { error } = reader
   if (error === null || reader.position > offset) return { records, next: reader.position, gap: null }
@@ -74,6 +79,10 @@ export async function requirePartition(kafka: Kafka, name: string, partition: nu
 export function sizeOf({ key, value, headers }: ConsumerRecord): number {
   const headerBytes = largeHeaderSizes.get(headers) ?? sizeOfHeaders(headers)
   return RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0) + headerBytes
+}
+
+export function sizeOfAll(records: readonly ConsumerRecord[]): number {
+  return records.reduce((sum, record) => sum + sizeOf(record), 0)
 }
 
 const largeHeaderSizes = new WeakMap<ConsumerRecord['headers'], number>()

@@ -44,6 +44,8 @@ export interface View {
   readonly value: Format
   /** If false, encrypted fields stay encrypted. */
   readonly decrypts: boolean
+  /** Is told the length of each rendered part of a record, and may throw. */
+  readonly reserve?: (chars: number) => void
 }
 
 export interface Rendered {
@@ -79,8 +81,11 @@ async function renderRecord(caller: Caller, record: ConsumerRecord, view: View, 
   })
   if (sizeOf(record) > MAX_RECORD_BYTES) return omitted()
   const headers = await caller.cpu.run(() => headersJson(record))
+  view.reserve?.(headers.length)
   const key = await partJson(caller, record, 'key', view)
+  view.reserve?.(key.json.length)
   const value = await partJson(caller, record, 'value', view)
+  view.reserve?.(value.json.length)
   const error = value.error ?? key.error
   const rest = error === undefined ? more : `${more},"error":${JSON.stringify(error)}`
   const json = `{${position},"key":${key.json},"value":${value.json},"headers":${headers}${rest}}`

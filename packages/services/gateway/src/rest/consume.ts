@@ -39,10 +39,16 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
   const timeout = integerParameter(exchange.query, 'timeout', -1, all)
   const maxBytes = integerParameter(exchange.query, 'max_bytes', -1, all)
   const waitMs = timeout < 0 ? timeoutMs : Math.min(timeout, MAX_TIMEOUT_MS)
-  const records = await instance.take(waitMs, maxBytes < 0 ? Infinity : maxBytes, () => exchange.isDisconnected)
+  const reserve = exchange.memory.reserveRead
+  const records = await instance.take(
+    waitMs,
+    maxBytes < 0 ? Infinity : maxBytes,
+    () => exchange.isDisconnected,
+    reserve,
+  )
   let count = 0
   try {
-    const { shown, error } = await renderRecords(caller, records, format)
+    const { shown, error } = await renderRecords(caller, records, format, reserve)
     // The error is the response for that one record, so it does not block its partition.
     const isError = error !== null && shown.length === 0
     if (exchange.isDisconnected) return null
@@ -63,6 +69,7 @@ async function renderRecords(
   caller: Caller,
   records: readonly ConsumerRecord[],
   format: EmbeddedFormat,
+  reserve: (chars: number) => void,
 ): Promise<{ readonly shown: string[]; readonly error: GatewayError | null }> {
   const shown: string[] = []
   const decrypts = new Map<string, boolean>()
@@ -76,8 +83,10 @@ async function renderRecords(
     })
     if (sizeOf(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE)
     const key = await caller.cpu.run(() => jsonOf(caller, record, 'key', format, decrypts.get(topic)!))
+    if (typeof key === 'string') reserve(key.length)
     const value = await caller.cpu.run(() => jsonOf(caller, record, 'value', format, decrypts.get(topic)!))
     if (typeof value !== 'string') return skipped(`${value.problem}. The format binary can read it`)
+    reserve(value.length)
     // Many topics have a schema only for their values.
     const keyJson = typeof key === 'string' ? key : `"${record.key!.toString('base64')}","key_format":"binary"`
     const json = `{"topic":"${topic}","key":${keyJson},"value":${value},"partition":${partition},"offset":${offset},"timestamp":${timestamp}}`

@@ -29,10 +29,12 @@ async function setUp(minBytes: number, capacity = Infinity) {
     sendOversized: () => producer.send('a', { value: '', headers: { a: '1', b: '2' } }),
     /** Resolves to the offsets, or to the error. */
     read: (isDisconnected = (): boolean => false) =>
-      instance.take(TIMEOUT_MS, Infinity, isDisconnected).then(
-        (records) => records.map(({ offset }) => offset),
-        (error: unknown) => error,
-      ),
+      instance
+        .take(TIMEOUT_MS, Infinity, isDisconnected, () => {})
+        .then(
+          (records) => records.map(({ offset }) => offset),
+          (error: unknown) => error,
+        ),
   }
 }
 

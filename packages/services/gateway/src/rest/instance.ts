@@ -8,7 +8,8 @@ import { fetchControlResources } from '@ottla/client/internal'
 import { type Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { requirePartition, sizeOf } from '../records/read.ts'
+import { detach } from '../records/detach.ts'
+import { requirePartition, sizeOf, sizeOfAll } from '../records/read.ts'
 import type { EmbeddedFormat } from './media-types.ts'
 
 const MIB = 1024 * 1024
@@ -113,11 +114,18 @@ export class Instance {
     this.#consumer!.seek(location, to)
   }
 
-  /** Waits for records until the timeout, even during a rebalance. Pass the result to `settle`. */
-  async take(timeoutMs: number, maxBytes: number, isDisconnected: () => boolean): Promise<ConsumerRecord[]> {
-    this.#isReading = true
+  /**
+   * Waits for records until the timeout, even during a rebalance. Pass the result to `settle`. `reserve` is told the
+   * size of each record. If it throws, the next read returns the records.
+   */
+  async take(
+    timeoutMs: number,
+    maxBytes: number,
+    isDisconnected: () => boolean,
+    reserve: (bytes: number) => void,
+  ): Promise<readonly ConsumerRecord[]> {
     try {
-      return await this.#take(timeoutMs, maxBytes, isDisconnected)
+      return detach(await this.#take(timeoutMs, maxBytes, isDisconnected, reserve))
     } finally {
       this.#isReading = false
       this.#enforcePrefetchQuota()
@@ -139,7 +147,12 @@ export class Instance {
     this.#prefetched.delete(key)
   }
 
-  async #take(timeoutMs: number, maxBytes: number, isDisconnected: () => boolean): Promise<ConsumerRecord[]> {
+  async #take(
+    timeoutMs: number,
+    maxBytes: number,
+    isDisconnected: () => boolean,
+    reserve: (bytes: number) => void,
+  ): Promise<ConsumerRecord[]> {
     if (this.#consumer === null) throw new GatewayError(40_903, 'Subscribe to topics or assign partitions first')
     const untilMs = this.#clock.monotonic() + timeoutMs
     // A later commit supersedes a failed one, unless the caller is not authorized.
@@ -148,6 +161,7 @@ export class Instance {
     }
     // A new read implies that the caller has processed the previous records.
     if (this.settings.autoCommit) await settledWithin(this.#clock, timeoutMs, this.commit().catch(onCommitError))
+    this.#isReading = true
     const taken: ConsumerRecord[] = []
     let bytes = 0
     let memory = 0
@@ -159,6 +173,12 @@ export class Instance {
           bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
           memory += sizeOf(record)
           if (taken.length > 0 && (bytes > maxBytes || memory > 2 * MAX_PREFETCH_BYTES)) return taken
+          try {
+            reserve(sizeOf(record))
+          } catch (error) {
+            this.settle(taken, 0)
+            throw error
+          }
           taken.push(record)
         }
         this.#dropPrefetched(key)
@@ -261,8 +281,8 @@ export class Instance {
           if (prefetchedBytes > MAX_PREFETCH_BYTES || this.#prefetched.has(key))
             consumer.seek(batch, records[0]!.offset)
           else {
-            const size = records.reduce((sum, one) => sum + sizeOf(one), 0)
-            this.#prefetched.set(key, { records, at: 0, size })
+            const size = sizeOfAll(records)
+            this.#prefetched.set(key, { records: detach(records), at: 0, size })
             this.#prefetchQuota.charge(this.caller, size)
             this.#enforcePrefetchQuota()
           }
