@@ -1,10 +1,11 @@
 /** A few kilobytes in Kafka can decompress or decode to gigabytes. These tests measure what the gateway retains. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { Caller } from '@ottla/service-kit'
-import { expect, it } from 'vitest'
+import { Caller, ClientPool } from '@ottla/service-kit'
+import { expect, it, onTestFinished } from 'vitest'
 import { type Answer, ask, basic, SECURED, setUp } from './gateways.test-support.ts'
 import { readAt } from './records/read.ts'
+import { recordJson } from './records/to-json.ts'
 
 const MIB = 1024 * 1024
 const ADMIN = basic('admin')
@@ -55,8 +56,8 @@ async function withBatches(partitions: number, batches: readonly { value: Buffer
 }
 
 /** Discards the body, which would count as retained memory. */
-async function statusOf(url: string, headers: Record<string, string> = ADMIN): Promise<number> {
-  const response = await fetch(url, { headers })
+async function statusOf(url: string): Promise<number> {
+  const response = await fetch(url, { headers: ADMIN })
   await response.body!.pipeTo(new WritableStream())
   return response.status
 }
@@ -70,14 +71,14 @@ it('bounds concurrent reads of REST consumers, and loses no record', async () =>
   expect((json as unknown as { offset: number }[]).map(({ offset }) => offset)).toEqual([0])
 })
 
-it('bounds a receive from many partitions', async () => {
+it('bounds a receive from many partitions, and delivers its records when the client retries', async () => {
   const { kafka, url } = await withBatches(80, [[LARGE]])
   await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })
   const receive = (maxRecords: number): Promise<Answer> =>
     ask(`POST ${url}/share-groups/g/receive`, { topic: 'a', maxRecords, waitMs: 30_000 }, ADMIN)
   expect((await receive(1)).json.records.length).toBe(1)
   expect((await expectBounded(() => receive(500))).status).toBe(429)
-  expect((await receive(1)).json.records.length).toBe(1)
+  for (let attempt = 0; attempt < 5; attempt++) expect((await receive(500)).status).toBe(200)
 })
 
 it('does not retain a large batch for one small record', async () => {
@@ -90,13 +91,31 @@ it('does not retain a large batch for one small record', async () => {
 })
 
 it('bounds the JSON of keys that a schema expands', async () => {
-  const { kafka, cluster, url } = await setUp({ topics: ['a'], registry: true })
+  const { kafka, cluster, serviceOptions } = await setUp({ topics: ['a'], registry: true })
   const items = { type: 'enum', name: 'Long', symbols: ['x'.repeat(150_000)] }
   await ask(`POST ${cluster.registryUrl}/subjects/a-key/versions`, { schema: JSON.stringify({ type: 'array', items }) })
   const sixtySymbols = Buffer.concat([Buffer.of(0, 0, 0, 0, 1, 120), Buffer.alloc(61)])
   await kafka.producer().send('a', { key: sixtySymbols, value: sixtySymbols })
-  // Open connections let the reads arrive together.
-  await times(150, () => statusOf(`${url}/topics/a/partitions/0/records?offset=1&waitMs=2000`, {}))
-  const statuses = await expectBounded(() => times(150, () => statusOf(`${url}/topics/a/partitions/0/records`, {})))
-  expect(statuses).toContain(200)
+  const pool = new ClientPool({ ...serviceOptions, clock: kafka.engine.world.clock })
+  onTestFinished(() => pool.close())
+  using caller = pool.acquireAnonymous()
+  const { records } = await readAt(caller, { topic: 'a', partition: 0 }, 0, MIB)
+  const view = { key: 'auto', value: 'binary', decrypts: false } as const
+  const render = async (): Promise<number> => (await recordJson(caller, records[0]!, view)).json.length
+  expect(Math.min(...(await expectBounded(() => times(120, render))))).toBeGreaterThan(9_000_000)
+})
+
+it('bounds the evicted batches that event streams wait to render', async () => {
+  const topics = Array.from({ length: 80 }, (_, at) => `topic-${at}`)
+  const { kafka, url } = await setUp({ topics, config: SECURED })
+  const streams = await times(80, (at) => fetch(`${url}/topics/${topics[at]}/events`, { headers: ADMIN }))
+  // The commit releases the records of all topics at once.
+  const transaction = await kafka.producer({ compression: 'zstd', transactionalId: 't' }).beginTransaction()
+  for (const topic of topics) await transaction.send(topic, LARGE)
+  await expectBounded(async () => {
+    await transaction.commit()
+    await times(80, async (at) => {
+      for await (const chunk of streams[at]!.body!) if (Buffer.from(chunk).includes('data: ')) break
+    })
+  })
 })

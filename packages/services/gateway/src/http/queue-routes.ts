@@ -11,6 +11,7 @@ import { fields, int32, integerRange, list, MAX_RECORDS, type Reply, type Route,
 
 /** Once a response has this many characters, the remaining records are not decoded. */
 const MAX_RESPONSE_CHARS = 32 * 1024 * 1024
+const SMALL_RESPONSE_CHARS = 1024 * 1024
 const AS_BYTES = { key: 'binary', value: 'binary', decrypts: false } as const
 
 const action = v.picklist(['accept', 'release', 'reject'])
@@ -57,7 +58,7 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
   const body = await exchange.json(Receive)
   requireUserTopic(body.topic, exchange.control)
   const reserve = exchange.memory.reserveRead
-  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic), reserve }
+  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic) }
   const received = await queues.receive(caller, {
     ...body,
     group,
@@ -74,18 +75,21 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
     let length = 0
     for (const { record, deliveryCount } of received.records) {
       // As bytes, the rest cannot be much larger than it is in Kafka.
-      const shown = length > MAX_RESPONSE_CHARS ? { ...AS_BYTES, reserve } : view
+      const shown = length > MAX_RESPONSE_CHARS ? AS_BYTES : view
       const error =
         length > MAX_RESPONSE_CHARS ? ',"error":"the response is too large to decode it. Lower maxRecords"' : ''
       const { json } = await recordJson(caller, record, shown, `,"deliveryCount":${deliveryCount}${error}`)
+      reserve(json.length)
       records.push(json)
       length += json.length
     }
     const json = `{"records":[${records.join()}],"receipt":"${receipt}","lockMs":${received.lockMs}}`
     if (exchange.isDisconnected) release()
     exchange.respond(200, 'application/json', json)
+    if (json.length < SMALL_RESPONSE_CHARS) queues.recover(caller, { group, topic: body.topic })
     return null
   } catch (error) {
+    queues.backOff(caller, { group, topic: body.topic })
     release()
     throw error
   }

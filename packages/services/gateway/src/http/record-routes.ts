@@ -118,7 +118,7 @@ async function read(exchange: Exchange): Promise<Reply> {
   const location = { topic, partition }
   await requirePartition(caller.kafka, topic, partition)
   const reserve = exchange.memory.reserveRead
-  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic), reserve }
+  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic) }
   const from = query.get('offset') ?? 'earliest'
   let next =
     from === 'earliest' || from === 'latest'
@@ -147,6 +147,7 @@ async function read(exchange: Exchange): Promise<Reply> {
       }
       if (keys !== null && !keys.has((await partJson(caller, record, 'key', { ...view, key: 'auto' })).json)) continue
       const { json } = await recordJson(caller, record, view)
+      reserve(json.length)
       rendered.push(json)
       length += json.length
     }

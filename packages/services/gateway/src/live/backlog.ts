@@ -1,5 +1,5 @@
 /** Catch-up reads for listeners that have fallen behind the shared buffer. */
-import { Semaphore } from '@ottla/base'
+import { type CpuQuota, Semaphore } from '@ottla/base'
 import type { TopicPartition } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
 import { readAt } from '../records/read.ts'
@@ -10,7 +10,7 @@ const FETCH_BYTES = 512 * 1024
 const SNAPSHOT_CHUNK_BYTES = 16 * 1024 * 1024
 /** The memory limit for all chunks. The oldest is evicted, and its listener fetches it again. */
 const MAX_BYTES = 128 * 1024 * 1024
-const READS_PER_CALLER = 4
+const READS_PER_PRINCIPAL = 4
 
 /** Records of one partition that a listener has read, but not sent yet. */
 export interface Chunk {
@@ -32,12 +32,13 @@ export interface SnapshotRange {
 export class Backlog {
   readonly #chunks = new Set<Chunk>()
   #size = 0
-  readonly #semaphores = new WeakMap<Caller, Semaphore>()
+  /** All logins of a principal share one CPU quota. */
+  readonly #semaphores = new WeakMap<CpuQuota, Semaphore>()
 
-  /** Limits a caller's concurrent reads. `task` includes rendering, during which eviction cannot free the chunk. */
+  /** Limits a principal's concurrent reads. `task` includes rendering, during which eviction cannot free the chunk. */
   runLimited<T>(caller: Caller, task: () => Promise<T>): Promise<T> {
-    const semaphore = this.#semaphores.get(caller) ?? new Semaphore(READS_PER_CALLER)
-    this.#semaphores.set(caller, semaphore)
+    const semaphore = this.#semaphores.get(caller.cpu) ?? new Semaphore(READS_PER_PRINCIPAL)
+    this.#semaphores.set(caller.cpu, semaphore)
     return semaphore.runExclusive(task)
   }
 

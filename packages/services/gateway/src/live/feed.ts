@@ -15,6 +15,7 @@ import { Entry } from './entry.ts'
 
 /** The memory for the records before a feed's newest batch. */
 const TAIL_BYTES = 8 * 1024 * 1024
+const LARGE_BATCH_BYTES = 4 * 1024 * 1024
 const WAKE_BATCH_SIZE = 200
 const MIB = 1024 * 1024
 
@@ -47,6 +48,7 @@ export async function checkReader(caller: Caller, topic: string): Promise<boolea
 export class Feed {
   /** By partition. */
   readonly tails: Tail[]
+  readonly largeBatches: WeakSet<readonly Entry[]> = new WeakSet()
   /** The latest result of `checkReader`. */
   decrypts = false
   readonly #caller: Caller
@@ -131,6 +133,7 @@ export class Feed {
     const { partition, offset } = records.at(-1)!
     const tail = this.tails[partition]!
     const size = entries.reduce((sum, entry) => sum + entry.size, 0)
+    if (size > LARGE_BATCH_BYTES) this.largeBatches.add(entries)
     tail.batches.push(entries)
     tail.to = Math.max(tail.to, offset + 1)
     this.#evictionQueue.push({ tail, size })

@@ -119,11 +119,20 @@ export class Listener implements Subscriber {
       const offset = topic.offsets[partition]!
       if (offset < (this.#isInSnapshot ? (topic.snapshotEnds[partition] ?? 0) : tail.from))
         return this.#backlog.runLimited(this.caller, () => this.#readBacklog(topic, partition))
-      if (!this.#isInSnapshot && offset < tail.to) return this.#render(topic, partition, batchAt(tail, offset), null)
+      if (!this.#isInSnapshot && offset < tail.to) return this.#fromTail(topic, partition, offset)
     }
     if (!this.#isInSnapshot) return new Promise((resolve) => (this.#wake = () => resolve([])))
     this.#isInSnapshot = false
     return Promise.resolve([{ type: 'ready', json: '{}', cursor: this.cursor }])
+  }
+
+  /** Eviction cannot free a batch during rendering, so a listener waits for its turn without holding a large one. */
+  #fromTail(topic: TopicSubscription, partition: number, offset: number): Promise<LiveEvent[]> {
+    const tail = topic.feed.tails[partition]!
+    const render = (): Promise<LiveEvent[]> => this.#render(topic, partition, batchAt(tail, offset), null)
+    if (!topic.feed.largeBatches.has(batchAt(tail, offset))) return render()
+    const renderIfBuffered = () => (this.#endReason !== null || offset < tail.from ? [] : render())
+    return this.#backlog.runLimited(this.caller, () => this.caller.cpu.run(renderIfBuffered))
   }
 
   async #readBacklog(topic: TopicSubscription, partition: number): Promise<LiveEvent[]> {

@@ -52,7 +52,11 @@ export interface ReceiveOptions {
   readonly isDisconnected: () => boolean
 }
 
+type QueueName = Pick<ReceiveOptions, 'group' | 'topic'>
+
 interface Membership {
+  /** See `backOff`. */
+  maxRecords: number
   error: GatewayError | null
   idle: Timer | null
   readonly leave: () => void
@@ -83,9 +87,25 @@ export class Queues {
       else void this.#awaitSessionEnd(caller, options.group, received).finally(end)
       return received
     } catch (error) {
+      this.backOff(caller, options)
       end()
       throw error
     }
+  }
+
+  /**
+   * A failed receive uses up a delivery attempt of its records. If it was too large, identical retries would exhaust
+   * the attempts of records that nobody has seen. So the next receive takes only one record.
+   */
+  backOff(caller: Caller, queue: QueueName): void {
+    const membership = this.#memberships.get(caller)?.get(keyOf(queue))
+    if (membership !== undefined) membership.maxRecords = 1
+  }
+
+  /** Doubles the limit that `backOff` has set. */
+  recover(caller: Caller, queue: QueueName): void {
+    const membership = this.#memberships.get(caller)?.get(keyOf(queue))
+    if (membership !== undefined) membership.maxRecords *= 2
   }
 
   /** Ends the session. Rejects with GatewayError 409 if it has ended before, or with a KafkaError. */
@@ -113,7 +133,8 @@ export class Queues {
       for (const at of leaders.keys()) {
         const brokerId = leaders[(first + at) % leaders.length]!
         const waitMs = Math.ceil(Math.max(0, Math.min(BROKER_WAIT_MS, untilMs - clock.monotonic())))
-        const received = await fetchFrom(caller, { brokerId, memberId, topic }, { ...options, waitMs })
+        const maxRecords = Math.min(options.maxRecords, membership.maxRecords)
+        const received = await fetchFrom(caller, { brokerId, memberId, topic }, { ...options, maxRecords, waitMs })
         if (received !== null) return received
       }
       if (membership.error !== null) throw membership.error
@@ -127,7 +148,7 @@ export class Queues {
   #join(caller: Caller, { group, topic }: ReceiveOptions): Membership {
     const { engine } = caller.kafka
     const all = this.#memberships.get(caller) ?? new Map<string, Membership>()
-    const key = `${topic} ${group}`
+    const key = keyOf({ group, topic })
     let membership = all.get(key)
     if (membership === undefined) {
       if (caller.endReason !== null) throw caller.endReason
@@ -141,7 +162,7 @@ export class Queues {
         this.#memberQuota.release(caller)
         void member.leave()
       }
-      const joined: Membership = { error: null, idle: null, leave }
+      const joined: Membership = { maxRecords: Infinity, error: null, idle: null, leave }
       member.run().catch((error: unknown) => {
         joined.error = gatewayError(error)
         leave()
@@ -179,6 +200,10 @@ export class Queues {
     while (!(await isAcknowledgedHere()) && clock.monotonic() < untilMs && (await exists()));
     this.#ackWaiters.delete(memberId)
   }
+}
+
+function keyOf({ group, topic }: QueueName): string {
+  return `${topic} ${group}`
 }
 
 const EXPIRED_RECEIPT_ERRORS: readonly number[] = [

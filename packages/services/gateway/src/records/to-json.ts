@@ -44,8 +44,6 @@ export interface View {
   readonly value: Format
   /** If false, encrypted fields stay encrypted. */
   readonly decrypts: boolean
-  /** Is told the length of each rendered part of a record, and may throw. */
-  readonly reserve?: (chars: number) => void
 }
 
 export interface Rendered {
@@ -67,12 +65,19 @@ export async function mayDecrypt({ kafka, registry }: Caller, topic: string): Pr
 const largeRecords = new KeyedMutex()
 
 /** `more` is extra JSON fields, with a leading comma. Rejects only if the registry or a KMS is unavailable. */
-export function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Rendered> {
-  const render = (): Promise<Rendered> => renderRecord(caller, record, view, more)
-  return sizeOf(record) > LARGE_RECORD_BYTES ? largeRecords.runExclusive(caller.principal, render) : render()
+export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Rendered> {
+  const render = (maxHeldChars: number) => renderRecord(caller, record, view, { more, maxHeldChars })
+  const small = sizeOf(record) > LARGE_RECORD_BYTES ? null : await render(LARGE_RECORD_BYTES)
+  return small ?? (await largeRecords.runExclusive(caller.principal, () => render(Infinity)))!
 }
 
-async function renderRecord(caller: Caller, record: ConsumerRecord, view: View, more: string): Promise<Rendered> {
+/** A schema can expand a small key. Resolves to null rather than wait for CPU time with more than `maxHeldChars`. */
+async function renderRecord(
+  caller: Caller,
+  record: ConsumerRecord,
+  view: View,
+  { more, maxHeldChars }: { readonly more: string; readonly maxHeldChars: number },
+): Promise<Rendered | null> {
   const { topic, partition, offset, timestamp } = record
   const position = `"topic":"${topic}","partition":${partition},"offset":${offset},"timestamp":${timestamp}`
   const omitted = (): Rendered => ({
@@ -81,11 +86,10 @@ async function renderRecord(caller: Caller, record: ConsumerRecord, view: View, 
   })
   if (sizeOf(record) > MAX_RECORD_BYTES) return omitted()
   const headers = await caller.cpu.run(() => headersJson(record))
-  view.reserve?.(headers.length)
+  if (headers.length > maxHeldChars) return null
   const key = await partJson(caller, record, 'key', view)
-  view.reserve?.(key.json.length)
+  if (headers.length + key.json.length > maxHeldChars) return null
   const value = await partJson(caller, record, 'value', view)
-  view.reserve?.(value.json.length)
   const error = value.error ?? key.error
   const rest = error === undefined ? more : `${more},"error":${JSON.stringify(error)}`
   const json = `{${position},"key":${key.json},"value":${value.json},"headers":${headers}${rest}}`
