@@ -40,14 +40,17 @@ export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOption
     // Wake the other workers, because they may be waiting for records.
     feed.wake()
   }
+  // A call per batch, because a suspended loop would retain its last batch while it waits for the next.
+  const processNext = async (): Promise<boolean> => {
+    const batch = await feed.take(eachBatch === undefined ? MAX_POLL_RECORDS : Infinity, hasFailed)
+    if (batch === null) return false
+    if (eachBatch !== undefined) await processBatch(feed, batch, eachBatch, options.autoResolve ?? true)
+    else await processRecords(feed, batch, eachRecord!, hasFailed)
+    return true
+  }
   const worker = async (): Promise<void> => {
     try {
-      for (;;) {
-        const batch = await feed.take(eachBatch === undefined ? MAX_POLL_RECORDS : Infinity, hasFailed)
-        if (batch === null) return
-        if (eachBatch !== undefined) await processBatch(feed, batch, eachBatch, options.autoResolve ?? true)
-        else await processRecords(feed, batch, eachRecord!, hasFailed)
-      }
+      while (await processNext());
     } catch (error) {
       fail(error)
     }
