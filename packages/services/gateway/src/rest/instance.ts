@@ -163,6 +163,15 @@ export class Instance {
     if (this.settings.autoCommit) await settledWithin(this.#clock, timeoutMs, this.commit().catch(onCommitError))
     this.#isReading = true
     const taken: ConsumerRecord[] = []
+    const add = (record: ConsumerRecord): void => {
+      try {
+        reserve(sizeOf(record))
+      } catch (error) {
+        this.settle(taken, 0)
+        throw error
+      }
+      taken.push(record)
+    }
     let bytes = 0
     let memory = 0
     for (;;) {
@@ -173,13 +182,7 @@ export class Instance {
           bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
           memory += sizeOf(record)
           if (taken.length > 0 && (bytes > maxBytes || memory > 2 * MAX_PREFETCH_BYTES)) return taken
-          try {
-            reserve(sizeOf(record))
-          } catch (error) {
-            this.settle(taken, 0)
-            throw error
-          }
-          taken.push(record)
+          add(record)
         }
         this.#dropPrefetched(key)
       }
