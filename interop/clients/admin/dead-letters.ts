@@ -15,7 +15,12 @@ export const deadLetterChecks: StagedChecks = {
       if (attempt === 1) throw new NonRetriableError('blocked')
       processed.push(String(value))
     })
-    await expect.poll(() => Array.fromAsync(deadLetters.read('bills.dead')), POLL).toHaveLength(2)
+    const letters = async (): Promise<string[]> => {
+      const values: string[] = []
+      for await (const { value } of deadLetters.read('bills.dead')) values.push(String(value))
+      return values
+    }
+    await expect.poll(letters, POLL).toEqual(['dismissed', 'redriven'])
     expect(await deadLetters.topics()).toContain('bills.dead')
     expect(await deadLetters.groupsOf('bills')).toEqual(['billing'])
     expect(await deadLetters.summarize('bills.dead')).toMatchObject([{ group: 'billing', origin: 'bills' }])

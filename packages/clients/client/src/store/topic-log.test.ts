@@ -47,8 +47,8 @@ it('keeps its total order after a partition is added, and applies what others wr
   await kafka.admin().topics.addPartitions('state', 4)
   await kafka.producer().send('state', { partition: 3, key: 'foreign', value: '' })
   await log.catchUp()
-  await log.append([...'abcdefgh'].map((key) => [key, '']))
-  expect(keys).toEqual(['foreign', ...'abcdefgh'])
+  await log.append('abcdefgh'.split('').map((key) => [key, '']))
+  expect(keys).toEqual(['foreign', ...'abcdefgh'.split('')])
 })
 
 it('after an unclean election, readers reload the topic, or fail if they cannot discard their state', async () => {

@@ -154,7 +154,7 @@ export class TopicReader {
 
   /** Only leader epochs reveal the truncation of a log that has grown again. One check per new leader is enough. */
   async #checkTruncation({ name, partitions }: TopicInfo, options: AdminCallOptions): Promise<void> {
-    for (const [partition, last] of [...this.#lastApplied]) {
+    for (const [partition, last] of this.#lastApplied) {
       const currentEpoch = partitions[partition]?.leaderEpoch ?? -1
       if (currentEpoch === last.verifiedInEpoch) continue
       const truncation = await findTruncation(this.#engine, name, { partition, ...last }, options)

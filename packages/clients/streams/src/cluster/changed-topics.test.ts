@@ -56,7 +56,7 @@ test('state on disk is rebuilt if its changelog was truncated and has grown past
     void streams.run()
     await kafka.producer().send(words, { key, value: 'x' })
     await expect.poll(() => streams.store('latest').get(key), POLL).toBe('x')
-    return [...'abcde'].filter((one) => streams.store('latest').get(one) === 'x')
+    return 'abcde'.split('').filter((one) => streams.store('latest').get(one) === 'x')
   }
   await processOn('east', 'a')
   await changelog.loseWritesOf(() => processOn('east', 'b'))

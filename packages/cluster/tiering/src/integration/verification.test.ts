@@ -15,7 +15,11 @@ it('a follower keeps the segments that its leader has uploaded to a store that i
   await t.pass(10_000)
   expect(t.log(2).localStartOffset).toBe(0)
   expect(await problemsOf(t)).toMatchObject([
-    { subject: 'history-0', problem: 'tiered storage', details: expect.stringMatching(/broker 2.*unmounted/) },
+    {
+      subject: 'history-0',
+      problem: 'tiered storage',
+      details: expect.stringMatching(/broker 2.*unmounted/) as string,
+    },
   ])
   await t.cluster.stop(1)
   expect(await t.read()).toEqual(written)
@@ -50,7 +54,7 @@ it('a flipped bit in a transaction index fails the read and the health check unt
   const producerIdByte = manifest.segmentIndexes.transaction.position + 9
   indexes[producerIdByte]! ^= 64
   await expect(t.read()).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
-  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('checksum') }])
+  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('checksum') as string }])
   indexes[producerIdByte]! ^= 64
   await t.pass(90_000)
   expect(await t.read()).toEqual(written)
@@ -62,7 +66,7 @@ it('failing uploads make the cluster unhealthy', async () => {
   t.bucket.fault = () => 'fail'
   await t.write(3)
   await t.pass(3000)
-  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('uploaded') }])
+  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('uploaded') as string }])
   t.bucket.heal()
   await t.allRemote()
   expect(await problemsOf(t)).toEqual([])
@@ -84,7 +88,9 @@ it('the only replica reports that it has lost its log, although the store still 
   await t.run(t.cluster.disk(1).removeDir('/kafka/history-0'))
   await t.run(t.cluster.start(1))
   await t.pass(10_000)
-  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('has restarted at offset 0') }])
+  expect(await problemsOf(t)).toMatchObject([
+    { details: expect.stringContaining('has restarted at offset 0') as string },
+  ])
 })
 
 it('a share consumer reports a missing remote segment', async () => {
