@@ -296,7 +296,11 @@ export class Broker implements MetadataPublisher {
     const { metadata, replicas } = this
     try {
       if (delta.configs !== null) {
-        for (const topic of metadata.invalidateTopicConfigs()) await replicas.logs.updateConfig(topic)
+        for (const topic of metadata.invalidateTopicConfigs()) {
+          // A deleted topic has lost its configs, but its logs must not fall back to the defaults while they are
+          // served.
+          if (metadata.newest.topics.topic(topic) !== undefined) await replicas.logs.updateConfig(topic)
+        }
       }
       if (delta.topics !== null) await replicas.apply(delta.topics)
       if (delta.configs !== null && !replicas.waiting.isEmpty) await replicas.applyConfigs()

@@ -129,3 +129,13 @@ it.for([0, 1, 2, 3, 4, 5])(
     expect(t.bucket.objects.size).toBe(step >= 3 ? 0 : 3)
   },
 )
+
+it('does not tell waiting readers that the remote records are gone while their topic is being deleted', async () => {
+  const t = await TieredCluster.start()
+  await t.write(2)
+  await t.allRemote()
+  const log = t.log()
+  await t.run(t.admin.topics.delete(AT.topic))
+  await t.pass(1000)
+  expect(log.logStartOffset).toBe(0)
+})
