@@ -39,6 +39,7 @@ export { ClassicRebalancer, type RebalanceHandler } from './consumer/group/class
 export type { MembershipOptions } from './consumer/group/membership.ts'
 export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
+export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './consumer/record-size.ts'
 export { Ledger } from './dead-letters/ledger.ts'
 export { beginsWithDeadLetter, countWaiting } from './dead-letters/peek.ts'
 export { currentRanges, type LetterSource } from './dead-letters/read.ts'

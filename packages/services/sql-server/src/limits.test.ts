@@ -40,6 +40,19 @@ it.each([{ queryBytes: 200_000 }, { allQueriesBytes: 200_000 }])('ends a query b
   expect(await rowsOf(sql, 'select n from b')).toEqual([{ n: 0 }])
 })
 
+it('counts the decompressed batch in progress, and not the batches that it has finished', async () => {
+  const { sql, kafka } = await setUp(
+    { topics: ['a', { name: 'b', partitions: 8 }] },
+    { limits: { queryBytes: 500_000 } },
+  )
+  const producer = kafka.producer({ compression: 'gzip' })
+  const padded = (bytes: number) => ({ value: '{"n":1}', headers: { padding: Buffer.alloc(bytes) } })
+  await producer.send('a', padded(600_000))
+  for (let partition = 0; partition < 8; partition++) await producer.send('b', { ...padded(200_000), partition })
+  await expect(rowsOf(sql, 'select n from a')).rejects.toThrow('memory')
+  expect(await rowsOf(sql, 'select n from b')).toHaveLength(8)
+})
+
 it('cuts off a client that does not read', async () => {
   const { sql } = await setUp({}, { limits: { queries: 1, clientTimeoutMs: 500 } })
   await sql.execute(ORDERS + inserts('EU'))

@@ -1,5 +1,11 @@
 import type { ConsumerRecord } from '@ottla/client'
-import { type PartitionRange, type ReadOptions, readRanges } from '@ottla/client/internal'
+import {
+  type PartitionRange,
+  RECORD_OVERHEAD_BYTES,
+  type ReadOptions,
+  readRanges,
+  sizeOfRecords,
+} from '@ottla/client/internal'
 import { ProcessingError } from '@ottla/streams'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'
@@ -77,6 +83,8 @@ export class Query {
   #stateBytes = 0
   /** The size of the undelivered results and changes. */
   #pendingBytes = 0
+  /** The keys, values and headers of the records in progress. */
+  #inputBytes = 0
   #merger: TimestampMerger | null = null
   #signal: AbortSignal | null = null
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
@@ -202,7 +210,9 @@ export class Query {
   }
 
   #reportMemory(): void {
-    this.#onMemory?.(this.#stateBytes + this.#pendingBytes + this.#rows.bytes + (this.#merger?.bytes ?? 0))
+    this.#onMemory?.(
+      this.#stateBytes + this.#inputBytes + this.#pendingBytes + this.#rows.bytes + (this.#merger?.bytes ?? 0),
+    )
   }
 
   /** Feeds records to the given sources that read their topic. Returns non-null once the limit is reached. */
@@ -214,6 +224,10 @@ export class Query {
   ): Promise<ConsumerRecord | null> {
     const { sources, reader } = this.#inputs
     const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock, this.#environment.cpu)
+    if (this.#onMemory !== undefined) {
+      this.#inputBytes = sizeOfRecords(records) - records.length * RECORD_OVERHEAD_BYTES
+      this.#reportMemory()
+    }
     for (const record of records) {
       if (this.#onMemory !== undefined && timeSlice.isOver) {
         await this.#emit(view, isCaughtUp)
@@ -233,6 +247,8 @@ export class Query {
       }
     }
     await this.#emit(view, isCaughtUp)
+    this.#inputBytes = 0
+    this.#reportMemory()
     return this.#isLimitReached ? (records.at(-1) ?? null) : null
   }
 

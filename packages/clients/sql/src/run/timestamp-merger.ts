@@ -74,7 +74,13 @@ export class TimestampMerger {
     }
     if (oldest === null) return null
     this.#bufferedCount--
-    this.bytes -= bytesOf(oldest.records[oldest.nextIndex]!)
-    return oldest.records[oldest.nextIndex++]!
+    const record = oldest.records[oldest.nextIndex++]!
+    this.bytes -= bytesOf(record)
+    // Otherwise every partition would retain its last decompressed batch until the query ends.
+    if (oldest.nextIndex === oldest.records.length) {
+      oldest.records = []
+      oldest.nextIndex = 0
+    }
+    return record
   }
 }

@@ -63,6 +63,7 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
     ...body,
     group,
     reserve,
+    checkHeadroom: exchange.memory.checkHeadroom,
     isDisconnected: () => exchange.isDisconnected,
   })
   if (received === null) return { json: '{"records":[],"receipt":null}' }

@@ -1,11 +1,12 @@
 /** Stateless routes that produce records and read them by offset. Any gateway can serve them. */
 
 import { sleep, stringifyJson } from '@ottla/base'
+import { sizeOfRecords } from '@ottla/client/internal'
 import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
-import { readAt, requirePartition, sizeOfAll } from '../records/read.ts'
+import { readAt, requirePartition } from '../records/read.ts'
 import { type KeyOrValue, MAX_RECORD_BYTES, mayDecrypt, partJson, recordJson } from '../records/to-json.ts'
 import type { Outgoing } from '../records/write.ts'
 import { checkGrant, grantedKeys, tokenExpiredError } from '../tokens.ts'
@@ -138,7 +139,7 @@ async function read(exchange: Exchange): Promise<Reply> {
       return { json: JSON.stringify({ records: [], next, gap: { from: offset, to: next, reason: found.gap } }) }
     }
     // Unlike the read quota, this one also limits each token. The cap keeps every batch readable.
-    const heldBytes = Math.min(MAX_RECORD_BYTES, sizeOfAll(found.records))
+    const heldBytes = Math.min(MAX_RECORD_BYTES, sizeOfRecords(found.records))
     exchange.memory.reserve(heldBytes)
     for (const record of found.records) {
       if (rendered.length === limit || length > MAX_RESPONSE_CHARS) {

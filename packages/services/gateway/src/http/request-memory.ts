@@ -34,6 +34,12 @@ export class RequestMemory {
     this.#readBytes += bytes
   }
 
+  /** Throws unless a read of this size and its response would currently fit. */
+  readonly checkHeadroom = (bytes: number): void => {
+    this.#readQuota.check(this.#owner, 2 * bytes)
+    this.#quota.check(this.#owner, bytes)
+  }
+
   releaseReads(): void {
     this.#readQuota.release(this.#owner, this.#readBytes)
     this.#readBytes = 0

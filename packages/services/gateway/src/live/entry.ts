@@ -1,6 +1,6 @@
 import type { ConsumerRecord } from '@ottla/client'
+import { sizeOfRecord } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
-import { sizeOf } from '../records/read.ts'
 import { partJson, type Rendered, recordJson, type View } from '../records/to-json.ts'
 
 /** Cached JSON is limited to this multiple of the record size. Many views or long field names could exceed it. */
@@ -16,7 +16,7 @@ export class Entry {
 
   constructor(record: ConsumerRecord) {
     this.record = record
-    this.size = 2 * sizeOf(record)
+    this.size = 2 * sizeOfRecord(record)
   }
 
   /** Rejects if the registry is unavailable. */

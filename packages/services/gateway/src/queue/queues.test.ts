@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest'
+import { Quota } from '@ottla/http/light'
+import { expect, it, vi } from 'vitest'
 import { ask, setUp } from '../gateways.test-support.ts'
 
 interface Received {
@@ -56,4 +57,21 @@ it('receives on one gateway, acknowledges on another, and delivers again after t
     await producer.send('a', { value: '7', partition })
     expect((await receive(url)).records).toMatchObject([{ value: 7, partition }])
   }
+})
+
+it('refuses a receive for lack of memory before it uses up a delivery attempt', async () => {
+  const { kafka, url } = await setUp({ topics: ['a'] })
+  await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  await kafka.producer().send('a', { value: '1' })
+  const receive = () => ask(`POST ${url}/share-groups/g/receive`, { topic: 'a', waitMs: 20_000 })
+  using acquire = vi.spyOn(Quota.prototype, 'acquire')
+  await ask(`GET ${url}/topics/a/partitions/0/records`)
+  const otherUser = { principal: 'other' }
+  const readQuota = (acquire.mock.contexts as Quota[]).find((quota) =>
+    quota.violation(otherUser, 2 ** 40)?.message.includes('open reads'),
+  )!
+  readQuota.charge(otherUser, 2 ** 40)
+  for (let attempt = 0; attempt < 3; attempt++) expect((await receive()).status).toBe(503)
+  readQuota.release(otherUser, 2 ** 40)
+  expect((await receive()).json.records).toMatchObject([{ deliveryCount: 1 }])
 })

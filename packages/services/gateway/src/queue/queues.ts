@@ -5,7 +5,7 @@
  */
 import { randomUuid, sleep, type Timer, type Uuid } from '@ottla/base'
 import { type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
-import { Acknowledge, acquiredIn, broker, brokerError, ShareMember } from '@ottla/client/internal'
+import { Acknowledge, acquiredIn, broker, brokerError, ShareMember, sizeOfRecords } from '@ottla/client/internal'
 import { Quota } from '@ottla/http/light'
 import {
   ErrorCode,
@@ -17,7 +17,7 @@ import {
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { detach } from '../records/detach.ts'
-import { fetchTopic, sizeOfAll } from '../records/read.ts'
+import { fetchTopic } from '../records/read.ts'
 import { addOffset, endSession, type Receipt } from './receipt.ts'
 
 /** Each session holds a broker connection. */
@@ -49,6 +49,8 @@ export interface ReceiveOptions {
   readonly waitMs: number
   /** Is told the memory that the receive retains. If it throws, the session ends, which releases the records. */
   readonly reserve: (bytes: number) => void
+  /** Called before records are acquired, so that a refusal under overload costs them no delivery attempt. */
+  readonly checkHeadroom: (bytes: number) => void
   readonly isDisconnected: () => boolean
 }
 
@@ -134,6 +136,7 @@ export class Queues {
         const brokerId = leaders[(first + at) % leaders.length]!
         const waitMs = Math.ceil(Math.max(0, Math.min(BROKER_WAIT_MS, untilMs - clock.monotonic())))
         const maxRecords = Math.min(options.maxRecords, membership.maxRecords)
+        options.checkHeadroom(2 * MAX_BYTES)
         const received = await fetchFrom(caller, { brokerId, memberId, topic }, { ...options, maxRecords, waitMs })
         if (received !== null) return received
       }
@@ -254,7 +257,7 @@ async function fetchFrom(
       addOffset(ranges, data.partitionIndex, offset, typeof found === 'number' ? found : Acknowledge.accept)
     }
     const detached = detach(views.map(({ record }) => record))
-    reserve(sizeOfAll(detached))
+    reserve(sizeOfRecords(detached))
     for (const [at, record] of detached.entries()) records.push({ ...views[at]!, record })
   }
   for (const data of response.responses[0]?.partitions ?? []) {

@@ -1,15 +1,12 @@
 /** Reads one partition at an offset, with no state between two calls. */
 
 import { type ConsumerRecord, type Kafka, KafkaError, type TopicInfo, type TopicPartition } from '@ottla/client'
-import { BatchReader, fetchBatches } from '@ottla/client/internal'
+import { BatchReader, fetchBatches, sizeOfRecords } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { detach } from './detach.ts'
 
 const MAX_RECORDS = 10_000
-/** The estimated overhead per record. */
-const RECORD_OVERHEAD_BYTES = 200
-const LARGE_HEADERS_BYTES = 4096
 
 export interface ReadResult {
   readonly records: readonly ConsumerRecord[]
@@ -52,7 +49,7 @@ export async function readAt(
     reader.read(views, MAX_RECORDS)
     const detached = detach(views)
     // Records with very many headers are slow to measure, so their sizes are cached within the caller's quota.
-    reserve(sizeOfAll(detached))
+    reserve(sizeOfRecords(detached))
     return detached
   })
   const { error } = reader
@@ -73,27 +70,4 @@ export async function requirePartition(kafka: Kafka, name: string, partition: nu
   const topic = known !== null && partition < known.partitions.length ? known : await fetchTopic(kafka, name)
   if (partition < topic.partitions.length) return topic
   throw new GatewayError(40_402, `The topic ${name} has no partition ${partition}`)
-}
-
-/** Estimates the memory of a record, in bytes. */
-export function sizeOf({ key, value, headers }: ConsumerRecord): number {
-  const headerBytes = largeHeaderSizes.get(headers) ?? sizeOfHeaders(headers)
-  return RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0) + headerBytes
-}
-
-export function sizeOfAll(records: readonly ConsumerRecord[]): number {
-  return records.reduce((sum, record) => sum + sizeOf(record), 0)
-}
-
-const largeHeaderSizes = new WeakMap<ConsumerRecord['headers'], number>()
-
-function sizeOfHeaders(headers: ConsumerRecord['headers']): number {
-  let size = 0
-  for (const name in headers) {
-    const value = headers[name] ?? null
-    const values = value === null || Buffer.isBuffer(value) ? [value] : value
-    for (const one of values) size += RECORD_OVERHEAD_BYTES + name.length + (one?.length ?? 0)
-  }
-  if (size > LARGE_HEADERS_BYTES) largeHeaderSizes.set(headers, size)
-  return size
 }

@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer'
 import { checkJsonSize, exceedsJsonLength, KeyedMutex } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
-import { unmaskRefusal } from '@ottla/client/internal'
+import { sizeOfRecord, unmaskRefusal } from '@ottla/client/internal'
 import {
   type DecodeOptions,
   decodeValue,
@@ -17,7 +17,6 @@ import {
   withBudget,
 } from '@ottla/schema'
 import type { Caller } from '@ottla/service-kit'
-import { sizeOf } from './read.ts'
 
 /** The maximum number of characters that a schema's field names may add to one record. */
 const MAX_NAMES_LENGTH = 16 * 1024 * 1024
@@ -67,7 +66,7 @@ const largeRecords = new KeyedMutex()
 /** `more` is extra JSON fields, with a leading comma. Rejects only if the registry or a KMS is unavailable. */
 export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Rendered> {
   const render = (maxHeldChars: number) => renderRecord(caller, record, view, { more, maxHeldChars })
-  const small = sizeOf(record) > LARGE_RECORD_BYTES ? null : await render(LARGE_RECORD_BYTES)
+  const small = sizeOfRecord(record) > LARGE_RECORD_BYTES ? null : await render(LARGE_RECORD_BYTES)
   return small ?? (await largeRecords.runExclusive(caller.principal, () => render(Infinity)))!
 }
 
@@ -84,7 +83,7 @@ async function renderRecord(
     json: `{${position},"key":${OMITTED},"value":${OMITTED},"headers":{}${more},"error":"${TOO_LARGE}"}`,
     isOmitted: true,
   })
-  if (sizeOf(record) > MAX_RECORD_BYTES) return omitted()
+  if (sizeOfRecord(record) > MAX_RECORD_BYTES) return omitted()
   const headers = await caller.cpu.run(() => headersJson(record))
   if (headers.length > maxHeldChars) return null
   const key = await partJson(caller, record, 'key', view)

@@ -4,13 +4,13 @@ import { isUtf8 } from 'node:buffer'
 import { finished } from 'node:stream/promises'
 import { readFailureCause } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
+import { sizeOfRecord } from '@ottla/client/internal'
 import { toAvroJson, withBudget } from '@ottla/schema'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { integerParameter } from '../http/parameters.ts'
 import { registryOf } from '../records/from-json.ts'
-import { sizeOf } from '../records/read.ts'
 import {
   decodedJson,
   type KeyOrValue,
@@ -81,7 +81,7 @@ async function renderRecords(
       shown,
       error: new GatewayError(42_203, `Offset ${offset} of ${topic}-${partition} is skipped, because ${reason}`),
     })
-    if (sizeOf(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE)
+    if (sizeOfRecord(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE)
     const key = await caller.cpu.run(() => jsonOf(caller, record, 'key', format, decrypts.get(topic)!))
     if (typeof key === 'string') reserve(key.length)
     const value = await caller.cpu.run(() => jsonOf(caller, record, 'value', format, decrypts.get(topic)!))

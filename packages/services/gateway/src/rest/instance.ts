@@ -4,12 +4,12 @@ import { type Clock, Mutex, settledWithin } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, isControlTopic } from '@ottla/base/system-topics'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
-import { fetchControlResources } from '@ottla/client/internal'
+import { fetchControlResources, sizeOfRecord, sizeOfRecords } from '@ottla/client/internal'
 import { type Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { detach } from '../records/detach.ts'
-import { requirePartition, sizeOf, sizeOfAll } from '../records/read.ts'
+import { requirePartition } from '../records/read.ts'
 import type { EmbeddedFormat } from './media-types.ts'
 
 const MIB = 1024 * 1024
@@ -165,7 +165,7 @@ export class Instance {
     const taken: ConsumerRecord[] = []
     const add = (record: ConsumerRecord): void => {
       try {
-        reserve(sizeOf(record))
+        reserve(sizeOfRecord(record))
       } catch (error) {
         this.settle(taken, 0)
         throw error
@@ -180,7 +180,7 @@ export class Instance {
         for (; batch.at < batch.records.length; batch.at++) {
           const record = batch.records[batch.at]!
           bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
-          memory += sizeOf(record)
+          memory += sizeOfRecord(record)
           if (taken.length > 0 && (bytes > maxBytes || memory > 2 * MAX_PREFETCH_BYTES)) return taken
           add(record)
         }
@@ -284,7 +284,7 @@ export class Instance {
           if (prefetchedBytes > MAX_PREFETCH_BYTES || this.#prefetched.has(key))
             consumer.seek(batch, records[0]!.offset)
           else {
-            const size = sizeOfAll(records)
+            const size = sizeOfRecords(records)
             this.#prefetched.set(key, { records: detach(records), at: 0, size })
             this.#prefetchQuota.charge(this.caller, size)
             this.#enforcePrefetchQuota()
