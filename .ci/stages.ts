@@ -144,6 +144,19 @@ export const stages: readonly Stage[] = [
   interop('connect/opensearch', 50, { covers: ['packages/services/connect/src/connectors/elasticsearch/'] }),
   interop('connect/postgres', 90, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
   interop('connect/runtime', 80, { requiredBy: CONNECT }),
+  interop('connect/sink-conformance', 190, {
+    covers: [
+      'worker/sink-task.ts',
+      'worker/sink-positions.ts',
+      'fingerprint.ts',
+      'connectors/elasticsearch/bulk-writer.ts',
+      'connectors/iceberg/shared-history.ts',
+      'connectors/jdbc/offset-keys.ts',
+      'connectors/mongodb/collection-writer.ts',
+      'connectors/s3/upload.ts',
+    ].map((path) => `packages/services/connect/src/${path}`),
+    relatedTo: ['packages/services/connect/'],
+  }),
   interop('connect/sinks', 50, { requiredBy: CONNECT }),
   interop('connect/transforms', 10, { requiredBy: CONNECT }),
   interop('console/console', 690, {

@@ -92,7 +92,12 @@ test.each([
   const settings = { 'http.format': `cloudevents-${mode}`, 'batching.enabled': String(isBatch) }
   const events = (await callsOf(`${mode}-${isBatch}`, isBatch ? 1 : 2, settings)).flatMap((call) => HTTP.toEvent(call))
   expect(events.map((event) => event.validate())).toEqual([true, true])
-  const first = { id: 'shop.orders:0:0', source: '/topics/shop.orders', type: 'kafka.record', partitionkey: 'a' }
+  const first = {
+    id: expect.stringMatching(/^shop\.orders:0:0:[\da-f]{16}$/) as unknown,
+    source: '/topics/shop.orders',
+    type: 'kafka.record',
+    partitionkey: 'a',
+  }
   expect(events).toMatchObject([
     { ...first, time: '1970-01-01T00:00:01.000Z', data: { city: 'Zürich' } },
     { specversion: '1.0', id: 'e-7', source: '/shop', type: 'order.paid', data: { total: 2 } },

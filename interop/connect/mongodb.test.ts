@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { Binary, BSON, BSONRegExp, type Collection, Decimal128, Double, Long, ObjectId } from 'mongodb'
-import { afterAll, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshStart, runOttla } from '../harness/targets/ottla.ts'
 import { startMongoDb } from './servers/mongodb.ts'
-import { LIMIT_MS, PLAIN_JSON } from './stage.ts'
+import { LIMIT_MS, PLAIN_JSON, untilShown } from './stage.ts'
 import { type ConnectWorker, createConnector, SHORT_GROUP_SESSIONS, SHORT_SESSIONS, startWorker } from './workers.ts'
 
 const [broker, mongo] = await Promise.all([freshStart(SHORT_GROUP_SESSIONS), startMongoDb()])
@@ -34,6 +34,10 @@ const THING = {
   numbers: [1, Long.fromString('9007199254740993'), new Double(2), 1.5e-7, 1e21, Decimal128.fromString('12.50')],
   inner: { at: new Date('2026-02-03T12:34:56.780Z'), ref: new ObjectId(), none: null, empty: {} },
   raw: new Binary(Buffer.from([0, 255])),
+  ordered: new Map([
+    ['name', Number.NaN],
+    ['2024', -Infinity],
+  ]),
   pattern: new BSONRegExp('a+', 'i'),
 }
 
@@ -213,13 +217,8 @@ async function copyDespiteKills(): Promise<void> {
     database: 'archive',
     collection: 'stock',
   })
-  const has = async (path: string, text: string): Promise<void> => {
-    const look = async (): Promise<true | undefined> =>
-      JSON.stringify(await worker.ask('GET', path)).includes(text) || undefined
-    await until(`${path} has ${text}`, LIMIT_MS, look, worker.output)
-  }
   // A second copy would not see the documents that are deleted meanwhile.
-  await has('/connectors/source/offsets', '_data')
+  await untilShown(worker, 'source/offsets', '_data')
   await change(1)
   await worker.kill()
   await change(2)
@@ -227,7 +226,7 @@ async function copyDespiteKills(): Promise<void> {
   await untilEqual(stock, copy, worker)
   await mongo.interrupt(async () => {
     await kafka.producer().send('shop.stock', { value: '{"operationType": "delete", "documentKey": {"_id": -1}}' })
-    for (const name of ['source', 'sink']) await has(`/connectors/${name}/status`, 'retries')
+    for (const name of ['source', 'sink']) await untilShown(worker, `${name}/status`, 'retries')
   })
   await change(3)
   await untilEqual(stock, copy, worker)
@@ -263,3 +262,37 @@ afterAll(async () => {
 test("records and documents are the same as with MongoDB's own connector", besideTheOriginal)
 test('a collection is copied despite kills of the worker and of the server', copyDespiteKills)
 test('the address of a database is enough', addressIsEnough)
+
+test('rare values are copied byte for byte, and only bad documents are dropped', async () => {
+  const worker = await startWorker('ottla', 'rare', broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  const insert = async (_id: number): Promise<void> => {
+    const document = { _id, ...THING, marked: new Map([['_bsontype', 'ObjectId']]) }
+    await collection('shop', 'rare').insertOne(document)
+    await collection('shop', 'rare').updateOne({ _id }, [{ $set: { last: { $toDate: Long.MAX_VALUE } } }])
+  }
+  const bytesOf = async (database: string): Promise<string[]> => {
+    const documents = await collection(database, 'rare')
+      .find<Uint8Array>({}, { raw: true, sort: { _id: 1 } })
+      .toArray()
+    return documents.map((bytes) => Buffer.from(bytes).toString('hex'))
+  }
+  const expectCopy = async (): Promise<void> =>
+    await expect.poll(() => bytesOf('archive'), { timeout: LIMIT_MS }).toEqual(await bytesOf('shop'))
+  const sink = { ...SINK, ...EVENTS, topics: 'shop.rare', database: 'archive', 'errors.tolerance': 'all' }
+  for (const document of ['{"a\\u0000": 1}', '{"$set": {"a": 1}}', '{"_id": [1]}']) {
+    const value = `{"operationType": "insert", "documentKey": {"_id": 0}, "fullDocument": ${document}}`
+    await kafka.producer().send('shop.rare', { value })
+  }
+  await insert(1)
+  await createConnector(worker, 'rare-source', { ...SOURCE, collection: 'rare' })
+  await createConnector(worker, 'rare-sink', { ...sink, collection: 'rare' })
+  await expectCopy()
+  await collection('shop', 'rare').drop()
+  await insert(1)
+  await insert(2)
+  await expectCopy()
+  await mongo.client.db('archive').createCollection('view', { viewOn: 'rare', pipeline: [] })
+  await createConnector(worker, 'to-view', { ...sink, collection: 'view' })
+  await untilShown(worker, 'to-view/status', 'FAILED')
+})

@@ -5,10 +5,11 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { afterAll, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { startOpenSearch } from './servers/opensearch.ts'
+import { create, PLAIN_JSON, untilShown } from './stage.ts'
 import { startWorker } from './workers.ts'
 
 const LIMIT_MS = 60_000
@@ -89,3 +90,38 @@ afterAll(async () => {
 })
 
 test('documents are created, replaced and deleted', documents)
+
+test('only malformed documents are ignored, and a tombstone deletes an upserted document', async () => {
+  const worker = await startWorker('ottla', 'blocked', broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  const put = (path: string, body: object) =>
+    fetch(server.url + path, {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    })
+  await put('/blocked', { settings: { 'index.blocks.write': true }, mappings: { properties: { n: { type: 'long' } } } })
+  await kafka.admin().topics.create({ name: 'blocked', partitions: 1 })
+  await kafka.producer().sendBatch('blocked', [
+    { key: 'deleted', value: '{"n":1}' },
+    { key: 'deleted', value: null },
+    { key: 'malformed', value: '{"n":"text"}' },
+    { key: 'kept', value: '{"n":2}' },
+  ])
+  await create(worker, 'blocked', {
+    ...PLAIN_JSON,
+    'connector.class': 'ElasticsearchSink',
+    topics: 'blocked',
+    'connection.url': server.url,
+    'write.method': 'upsert',
+    'behavior.on.null.values': 'delete',
+    'behavior.on.malformed.documents': 'ignore',
+  })
+  await untilShown(worker, 'blocked/status', 'cluster_block_exception')
+  await put('/blocked/_settings', { 'index.blocks.write': false })
+  await untilShown(worker, 'blocked/offsets', '"kafka_offset":4')
+  await fetch(`${server.url}/blocked/_refresh`, { method: 'POST' })
+  expect(await (await fetch(`${server.url}/blocked/_search`)).json()).toMatchObject({
+    hits: { hits: [{ _id: 'kept' }] },
+  })
+})

@@ -3,13 +3,15 @@
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, test } from 'vitest'
-import { freshStart } from '../harness/targets/ottla.ts'
+import { Kafka } from '@ottla/client'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { freshStart, runOttla } from '../harness/targets/ottla.ts'
 import { incrementalSnapshots } from './checks/incremental-snapshots.ts'
 import { postgresComparison } from './checks/postgres-comparison.ts'
 import { sameValues } from './checks/same-values.ts'
 import { startPostgres } from './servers/postgres.ts'
-import { SHORT_GROUP_SESSIONS } from './workers.ts'
+import { create, LIMIT_MS, untilShown, valuesOf } from './stage.ts'
+import { SHORT_GROUP_SESSIONS, startWorker } from './workers.ts'
 
 const [broker, postgres] = await Promise.all([freshStart(SHORT_GROUP_SESSIONS), startPostgres()])
 const dir = mkdtempSync(join(tmpdir(), 'interop-postgres-values-'))
@@ -23,3 +25,32 @@ test('each type and setting gives the same records as with Debezium', () =>
   sameValues(postgresComparison(postgres), broker.bootstrap, dir))
 test('a signal copies a table that changes, despite a kill', () =>
   incrementalSnapshots(postgres, 'public', broker.bootstrap, dir, { 'publication.autocreate.mode': 'filtered' }))
+
+test('a restored cluster does not skip the changes that its slot has passed', async () => {
+  const [original, restored] = await Promise.all([freshStart(), freshStart({}, 'AAAAAAAAAAAAAAAAAAAAAg')])
+  let worker = await startWorker('ottla', 'connect', original.bootstrap, dir)
+  onTestFinished(async () => void (await Promise.all([worker.kill(), original.kill(), restored.kill()])))
+  await postgres.sql("CREATE TABLE visits (name text PRIMARY KEY); INSERT INTO visits VALUES ('early')")
+  await create(worker, 'visits', {
+    ...postgres.changes,
+    'topic.prefix': 'shop',
+    'table.include.list': 'public.visits',
+    'slot.name': 'visits',
+    'publication.name': 'visits',
+    'status.update.interval.ms': '100',
+  })
+  await untilShown(worker, 'visits/offsets', 'lsn')
+  await runOttla(['backup', 'create', join(dir, 'backup'), '-b', original.bootstrap])
+  const lsn = await postgres.sql("INSERT INTO visits VALUES ('after the backup') RETURNING pg_current_wal_insert_lsn()")
+  const isConfirmed = `SELECT confirmed_flush_lsn > '${lsn}' FROM pg_replication_slots WHERE slot_name = 'visits'`
+  await expect.poll(() => postgres.sql(isConfirmed), { timeout: LIMIT_MS }).toBe('t')
+  await worker.kill()
+  await runOttla(['backup', 'restore', join(dir, 'backup'), '-b', restored.bootstrap])
+  worker = await startWorker('ottla', 'connect', restored.bootstrap, dir)
+  await worker.ask('PUT', '/connectors/visits/resume')
+  await untilShown(worker, 'visits/status', 'has moved past it')
+  await worker.ask('PATCH', '/connectors/visits/config', { 'snapshot.mode': 'when_needed' })
+  await using kafka = new Kafka({ brokers: [restored.bootstrap], logger: 'error' })
+  const hasLateRow = (values: Iterable<string>): boolean => [...values].join().includes('after the backup')
+  expect(hasLateRow(await valuesOf(kafka, 'shop.public.visits', hasLateRow))).toBe(true)
+})

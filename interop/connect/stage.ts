@@ -1,5 +1,6 @@
 // What the checks of connectors share: a broker, a worker, and their settings.
 import type { Kafka } from '@ottla/client'
+import { until } from '../harness/process.ts'
 import { type ConnectWorker } from './workers.ts'
 
 export const LIMIT_MS = 120_000
@@ -18,6 +19,21 @@ export const PLAIN_JSON = {
 export async function create(worker: ConnectWorker, name: string, config: Record<string, string>): Promise<void> {
   const [status, body] = await worker.ask('PUT', `/connectors/${name}/config`, config)
   if (status !== 201) throw new Error(`${name} was not created: ${JSON.stringify(body)}`)
+}
+
+/** Waits until the response for `/connectors/PATH` contains `text`. */
+export async function untilShown(worker: ConnectWorker, path: string, text: string): Promise<void> {
+  const isShown = async (): Promise<true | undefined> =>
+    JSON.stringify(await worker.ask('GET', `/connectors/${path}`)).includes(text) || undefined
+  await until(`${path} shows ${text}`, LIMIT_MS, isShown, worker.output)
+}
+
+/** Stops a connector, does the work, and resumes it. */
+export async function whileStopped(worker: ConnectWorker, name: string, work: () => Promise<unknown>): Promise<void> {
+  await worker.ask('PUT', `/connectors/${name}/stop`)
+  await untilShown(worker, `${name}/status`, '"tasks":[]')
+  await work()
+  await worker.ask('PUT', `/connectors/${name}/resume`)
 }
 
 /**

@@ -1,8 +1,8 @@
 // Messages of Mosquitto's own program arrive in a topic, and records go through Mosquitto into another topic.
-import { deepStrictEqual } from 'node:assert'
+import { deepStrictEqual, doesNotMatch } from 'node:assert'
 import { until } from '../../harness/process.ts'
 import { startMosquitto } from '../servers/mosquitto.ts'
-import { create, LIMIT_MS, type Stage, valuesOf } from '../stage.ts'
+import { create, LIMIT_MS, type Stage, untilShown, valuesOf } from '../stage.ts'
 
 const COUNT = 100
 
@@ -39,6 +39,7 @@ export async function throughMqtt({ kafka, worker }: Stage): Promise<void> {
       ...shared,
       'connector.class': 'io.confluent.connect.mqtt.MqttSinkConnector',
       topics: 'from-kafka',
+      'tasks.max': '2',
     })
     const producer = kafka.producer()
     const records = Array.from({ length: COUNT }, (_, n) => `record ${n}`)
@@ -50,6 +51,21 @@ export async function throughMqtt({ kafka, worker }: Stage): Promise<void> {
     const wanted = ['first', ...lines, ...records]
     const found = await valuesOf(kafka, 'measured', (values) => values.size === wanted.length)
     deepStrictEqual(found.toSorted(), wanted.toSorted())
+    doesNotMatch(mosquitto.output(), /to-mqtt.*(?:already connected|taken over)/)
+
+    await worker.ask('PATCH', '/connectors/from-mqtt/config', { 'mqtt.topics': 'halls/+' })
+    await untilShown(worker, 'from-mqtt/offsets', '"filters":"halls/+"')
+    mosquitto.allowLogins(false)
+    await untilShown(worker, 'from-mqtt/status', 'Not authorized')
+    mosquitto.allowLogins(true)
+    await untilShown(worker, 'from-mqtt/status', '"id":0,"state":"RUNNING","version"')
+    await mosquitto.publish('rooms/kitchen', ['removed topic'])
+    await mosquitto.publish('halls/east', ['new topic'])
+    const later = await valuesOf(kafka, 'measured', (values) => values.has('new topic'))
+    deepStrictEqual(
+      later.filter((value) => !wanted.includes(value)),
+      ['new topic'],
+    )
   } finally {
     for (const name of ['from-mqtt', 'to-mqtt']) await worker.ask('DELETE', `/connectors/${name}`)
     await mosquitto.stop()

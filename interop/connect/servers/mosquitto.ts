@@ -2,7 +2,7 @@
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
+import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
 import { outsideStart, runCommand, startChild, stopChild, until } from '../../harness/process.ts'
@@ -11,6 +11,9 @@ export interface Mosquitto {
   readonly uri: string
   /** Publishes each line with Mosquitto's own program. */
   readonly publish: (topic: string, lines: readonly string[]) => Promise<void>
+  /** While logins are refused, connected clients are disconnected too. */
+  readonly allowLogins: (isAllowed: boolean) => void
+  readonly output: () => string
   readonly stop: () => Promise<void>
 }
 
@@ -18,7 +21,10 @@ export async function startMosquitto(): Promise<Mosquitto> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-mosquitto-'))
   const port = await freePort()
   const config = join(dir, 'mosquitto.conf')
-  writeFileSync(config, `listener ${port} 127.0.0.1\nallow_anonymous true\nmax_queued_messages 0\n`)
+  // As another user, Mosquitto could not read the file again.
+  const common = `user ${userInfo().username}\nper_listener_settings true\nlistener ${port} 127.0.0.1\nmax_queued_messages 0\n`
+  const configure = (isAllowed: boolean): void => writeFileSync(config, `${common}allow_anonymous ${isAllowed}\n`)
+  configure(true)
   const child = startChild('/usr/sbin/mosquitto', ['-c', config])
   await outsideStart(
     until(
@@ -44,6 +50,11 @@ export async function startMosquitto(): Promise<Mosquitto> {
       const { code, stderr } = await runCommand('mosquitto_pub', args, { stdin: `${lines.join('\n')}\n` })
       if (code !== 0) throw new Error(`mosquitto_pub failed: ${stderr}`)
     },
+    allowLogins: (isAllowed) => {
+      configure(isAllowed)
+      child.process.kill('SIGHUP')
+    },
+    output: () => child.output(),
     stop: async () => {
       await stopChild(child)
       rmSync(dir, { recursive: true, force: true })

@@ -5,7 +5,7 @@ import type { Avro } from './avro/types.ts'
 export type { AvroSchema } from './avro/avro.ts'
 export { decodeAvro } from './avro/decode.ts'
 export { encodeAvro, encodeAvroRecord, selectBranch } from './avro/encode.ts'
-export { haveSameUnit, unitName } from './avro/logical.ts'
+export { haveSameUnit, timeUnitByName, unitName } from './avro/logical.ts'
 export type { Avro } from './avro/types.ts'
 
 /** Throws SchemaError. */

@@ -32,6 +32,11 @@ it('copies lines from one file to another through a topic, across a restart', as
     const offsets = [{ partition: { filename: from }, offset: { position: 14 } }]
     expect(await ask('GET', '/connectors/in/offsets')).toEqual([200, { offsets }])
   }, WAIT)
+  await writeFile(from, 'a new and longer first line\n')
+  await vi.waitFor(
+    async () => expect(JSON.stringify(await ask('GET', '/connectors/in/status'))).toContain('truncated or replaced'),
+    WAIT,
+  )
 })
 
 it.runIf(process.platform === 'linux')('fails only the task if the disk of a file is full', async () => {

@@ -1,5 +1,5 @@
 /** The connector API. docs/connectors.md has a 30-line example. */
-import type { Logger } from '@ottla/base'
+import type { Logger, LogIdentity } from '@ottla/base'
 import type { OtherSettings } from './config/other-settings.ts'
 import type { Config, ConfigDef, Props } from './config/read.ts'
 import type { Schema } from './data/schema.ts'
@@ -88,7 +88,14 @@ export interface SinkRecord {
   /** The topic before the transformations. `partition` and `offset` belong to it. Default: `topic`. */
   readonly originalTopic?: string
   readonly partition: number
+  /** Unique only with `log` and `leaderEpoch`: offsets are reused after a recreation, restore or truncation. */
   readonly offset: number
+  /** The cluster and topic id that `offset` belongs to. The worker always sets it. */
+  readonly log?: LogIdentity
+  /** The epoch of the leader that stored the record. A record that replaces a truncated one has a higher epoch. */
+  readonly leaderEpoch?: number
+  /** @internal Recognizes the record in a restored or mirrored log. Computed on each access. */
+  readonly fingerprint?: string
   readonly key: unknown
   readonly keySchema: Schema | null
   readonly value: unknown
@@ -105,6 +112,15 @@ export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
   readonly touch: () => void
   /** True once records have had encrypted or tagged data. The sink must then log nothing that could quote a value. */
   readonly hasSecrets?: () => boolean
+  /** @internal Differs between tasks and between clusters, and is stable across restarts. */
+  readonly instanceId?: string
+  /** @internal Reads the fingerprint of another record. Resolves to null if the log has no record at that offset. */
+  readonly fingerprintAt?: (position: TopicOffset) => Promise<string | null>
+  /**
+   * @internal Rejects with a RetriableError unless the group confirms that this task still owns the partition of the
+   * current `write`. It commits all earlier batches, so a buffering sink must not call it.
+   */
+  readonly confirmOwnership?: () => Promise<void>
 }
 
 export interface TopicOffset {
@@ -126,6 +142,12 @@ export interface SinkTask {
    * records.
    */
   onPartitionsRevoked?(partitions: readonly Omit<TopicOffset, 'offset'>[]): void
+  /**
+   * The topic was deleted or recreated, or the partition was truncated, so its offsets may be reused. A buffering sink
+   * must store the partition's records now, because they cannot be read again. `onPartitionsRevoked` follows. May throw
+   * a RetriableError. Default: `flush`.
+   */
+  onLogChanged?(partition: Omit<TopicOffset, 'offset'>): void | Promise<void>
   /** Called once when the task stops. Close connections here. */
   close?(): void | Promise<void>
 }
@@ -135,6 +157,7 @@ export interface SinkConnector<D extends ConfigDef = ConfigDef> extends Connecto
   readonly type: 'sink'
   /** Converter settings that override the worker's, unless the user sets them. */
   readonly defaults?: Props
+  /** Called again after a backoff if it throws a RetriableError. */
   readonly open: (context: SinkContext<D>) => SinkTask | Promise<SinkTask>
 }
 

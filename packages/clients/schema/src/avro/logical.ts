@@ -38,7 +38,12 @@ const TIME_UNITS: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
 
 /** The time unit of an int or long, or null if the type is not temporal. */
 export function timeUnitOf({ props }: Avro): TimeUnit | null {
-  return TIME_UNITS.get(props['logicalType']) ?? TIME_UNITS.get(props['connect.name']) ?? null
+  return timeUnitByName(props['logicalType']) ?? timeUnitByName(props['connect.name'])
+}
+
+/** The time unit of a logical type of Avro or Debezium, or null if it is not temporal. */
+export function timeUnitByName(name: unknown): TimeUnit | null {
+  return TIME_UNITS.get(name) ?? null
 }
 
 /**

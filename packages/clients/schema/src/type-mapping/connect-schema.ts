@@ -30,6 +30,8 @@ export interface Schema {
   readonly optional?: boolean
   /** For logical types, such as `org.apache.kafka.connect.data.Decimal`, and for records of other programs. */
   readonly name?: string
+  /** The unit of a time that Connect represents as a plain integer, such as `timestamp-micros`. */
+  readonly avroLogicalType?: string
   readonly version?: number
   readonly doc?: string
   readonly parameters?: Readonly<Record<string, string>>

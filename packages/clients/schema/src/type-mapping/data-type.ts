@@ -34,7 +34,7 @@ export type DataType = Structure & {
     | undefined
 }
 
-interface Annotations extends Pick<Schema, 'optional' | 'name' | 'version' | 'doc' | 'parameters'> {
+interface Annotations extends Pick<Schema, 'optional' | 'name' | 'avroLogicalType' | 'version' | 'doc' | 'parameters'> {
   /** Returns a decoded value. It is lazy, because registries also store schemas with invalid defaults. */
   readonly default?: () => unknown
 }

@@ -1,5 +1,5 @@
 import { fromDefault } from '../avro/defaults.ts'
-import { decimalOf, timeUnitOf } from '../avro/logical.ts'
+import { decimalOf, timeUnitByName, timeUnitOf } from '../avro/logical.ts'
 import { type Avro, type Enum, type RecordType, shortName, type Union } from '../avro/types.ts'
 import { ENUM, FIXED_SIZE, LogicalType, UNION } from './connect-schema.ts'
 import { annotate, type DataType, Expansion, narrowInteger } from './data-type.ts'
@@ -21,9 +21,11 @@ function typeOf(avro: Avro, expansion: Expansion): DataType {
     scale: String(Number(props['scale'] ?? 0)),
     'connect.decimal.precision': String(Number(props['precision'])),
   }
+  const isPlainTime = avro.kind === 'long' && logicalName === undefined && timeUnitByName(props['logicalType']) !== null
   const type = { ...structureOf(avro, expansion), logical: logicalOf(avro) }
   return annotate(type, {
     name: props['connect.name'] ?? logicalName,
+    avroLogicalType: isPlainTime ? props['logicalType'] : null,
     version: props['connect.version'] ?? (logicalName === undefined ? null : 1),
     parameters: props['connect.parameters'] ?? (logicalName === LogicalType.decimal ? digits : null),
   })

@@ -6,6 +6,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { int, string } from '../config/key.ts'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
+import { ConfigError } from '../errors.ts'
 import { pause } from '../timers.ts'
 import { allowedPath, validatePath } from '../worker/allowlist.ts'
 
@@ -13,6 +14,7 @@ const PACKAGE = 'org.apache.kafka.connect.file'
 const POLL_INTERVAL_MS = 1000
 const CHUNK_BYTES = 64 * 1024
 const NEW_LINE = 10
+const CARRIAGE_RETURN = 13
 
 export const fileSource: Connector = sourceConnector({
   class: `${PACKAGE}.FileStreamSourceConnector`,
@@ -30,6 +32,7 @@ export const fileSource: Connector = sourceConnector({
     if (handle === null) return
     try {
       for (let rest = Buffer.alloc(0); !signal.aborted; ) {
+        await checkPosition(handle, file, position)
         const { buffer, bytesRead } = await handle.read(
           Buffer.alloc(CHUNK_BYTES),
           0,
@@ -56,6 +59,16 @@ export const fileSource: Connector = sourceConnector({
     }
   },
 })
+
+/** A position always follows a line break, unless the file is no longer the one that it was taken from. */
+async function checkPosition(handle: FileHandle, file: string, position: number): Promise<void> {
+  if (position === 0) return
+  const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, position - 1)
+  if (buffer[0] === NEW_LINE || buffer[0] === CARRIAGE_RETURN) return
+  throw new ConfigError(
+    `${file} was truncated or replaced: no line ends at byte ${position}. To read it from its start, stop the connector and reset its offsets`,
+  )
+}
 
 /** Returns null if the task stops before the file exists. */
 async function waitForFile(file: string, signal: AbortSignal): Promise<FileHandle | null> {

@@ -25,7 +25,7 @@ it.each([
   const logins = new Set<string | undefined>()
   const server = createServer((request, response) => {
     logins.add(request.headers.authorization)
-    response.writeHead(503).end()
+    response.writeHead(500).end()
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())

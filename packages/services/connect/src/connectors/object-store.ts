@@ -1,14 +1,5 @@
-import { type ObjectStore, ObjectStoreError } from '@ottla/base'
-import { type ObjectStoreOptions, openObjectStore } from '@ottla/object-store'
+import { ObjectStoreError } from '@ottla/base'
 import { ConfigError, RetriableError } from '../errors.ts'
-
-/** The store closes when the task stops. */
-export async function openStore(url: string, options: ObjectStoreOptions, signal: AbortSignal): Promise<ObjectStore> {
-  const store = await openObjectStore(url, { ...options, isShared: true }).catch(throwConnectorError)
-  if (signal.aborted) store.close()
-  signal.addEventListener('abort', () => store.close(), { once: true })
-  return store
-}
 
 /** Rethrows a store error as one that tells the worker whether to retry. */
 export function throwConnectorError(error: unknown): never {

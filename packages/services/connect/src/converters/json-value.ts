@@ -9,7 +9,7 @@ export interface JsonOptions {
   /** Decimals as JSON numbers (NUMERIC), or as the bytes of a large integer (BASE64). */
   readonly decimals: 'BASE64' | 'NUMERIC'
   /** Writes the default of a schema instead of null. Default: true. */
-  readonly useDefaults?: boolean
+  readonly useDefaults?: boolean | 'if-required'
   /** Writes entries of maps with non-string keys as `{key, value}` instead of pairs. */
   readonly namesEntries?: boolean
 }
@@ -47,7 +47,8 @@ export function toJson(schema: Schema | null, value: unknown, options: JsonOptio
 
 function nullToJson(schema: Schema | null, options: JsonOptions): unknown {
   if (schema === null) return null
-  if (schema.default !== undefined && options.useDefaults !== false) return toJson(schema, schema.default, options)
+  const keepsNull = options.useDefaults === false || (options.useDefaults === 'if-required' && schema.optional === true)
+  if (schema.default !== undefined && !keepsNull) return toJson(schema, schema.default, options)
   if (schema.optional === true) return null
   throw new DataError('a required value is null, and its schema has no default')
 }

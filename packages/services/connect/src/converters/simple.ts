@@ -20,7 +20,7 @@ export const stringConverter: Converter = {
 export function textOf(schema: Schema | null, value: unknown, decimals: JsonOptions['decimals'] = 'NUMERIC'): string {
   if (typeof value === 'string') return value
   if (value instanceof Date) return value.toISOString()
-  const json = toJson(schema, value, { decimals })
+  const json = toJson(schema, value, { decimals, useDefaults: 'if-required' })
   return typeof json === 'string' ? json : JSON.stringify(json)
 }
 

@@ -1,5 +1,7 @@
+import type { LogIdentity } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import type { SinkRecord } from '../connector.ts'
+import { fingerprintOf } from '../fingerprint.ts'
 import type { ConnectRecord } from '../record.ts'
 
 /** A sink record that retains the consumed original for the dead letter queue. A WeakMap was too costly in GC time. */
@@ -8,20 +10,24 @@ export class InternalSinkRecord implements SinkRecord {
   readonly originalTopic: string
   readonly partition: number
   readonly offset: number
+  readonly log: LogIdentity
+  readonly leaderEpoch: number
   readonly timestamp: SinkRecord['timestamp']
   readonly key: unknown
   readonly keySchema: SinkRecord['keySchema']
   readonly value: unknown
   readonly valueSchema: SinkRecord['valueSchema']
   readonly headers: SinkRecord['headers']
-  /** null after the sink has rejected the record. */
-  #original: ConsumerRecord | null
+  readonly #original: ConsumerRecord
+  #isRejected = false
 
-  constructor({ topic, key, value, headers }: ConnectRecord, original: ConsumerRecord) {
+  constructor({ topic, key, value, headers }: ConnectRecord, original: ConsumerRecord, log: LogIdentity) {
     this.topic = topic
     this.originalTopic = original.topic
     this.partition = original.partition
     this.offset = original.offset
+    this.log = log
+    this.leaderEpoch = original.leaderEpoch
     this.timestamp = original.timestamp
     this.key = key.value ?? null
     this.keySchema = key.schema
@@ -31,10 +37,14 @@ export class InternalSinkRecord implements SinkRecord {
     this.#original = original
   }
 
+  get fingerprint(): string {
+    return fingerprintOf(this.#original)
+  }
+
   /** Calls `drop` with the original unless an earlier call succeeded, because a retrying sink rejects records again. */
   static async reject(record: SinkRecord, drop: (original: ConsumerRecord) => Promise<void>): Promise<void> {
-    if (!(#original in record) || record.#original === null) return
+    if (!(#original in record) || record.#isRejected) return
     await drop(record.#original)
-    record.#original = null
+    record.#isRejected = true
   }
 }

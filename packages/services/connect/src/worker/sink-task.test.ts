@@ -2,6 +2,7 @@ import { Consumer, Kafka, KafkaError, topic } from '@ottla/client'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { startConnect, WAIT } from '../connect.test-support.ts'
 import { sinkConnector } from '../connector.ts'
 import { RetriableError } from '../errors.ts'
 import { Plugins } from './plugins.ts'
@@ -46,7 +47,7 @@ it('a sink continues after a failed commit, and a repeatedly rejected record yie
   await worker.configs.write({ type: 'connector', connector: 'c', config })
   await vi.waitFor(() => expect(commit).toHaveBeenCalledTimes(2), { timeout: 10_000 })
   await commit.mock.results[1]!.value
-  expect(commit.mock.calls[1]).toEqual([[{ topic: 't', partition: 0, offset: 1 }]])
+  expect(commit.mock.calls[1]).toEqual([[{ topic: 't', partition: 0, offset: 1, leaderEpoch: 0 }]])
   expect(attempts).toBe(3)
   expect(await kafka.admin().offsets.list('dead', 'end')).toMatchObject([{ offset: 1 }])
   expect(worker.host.statuses.get('c', 0)?.state).toBe('RUNNING')
@@ -100,3 +101,51 @@ it.each([
   expect(status).not.toContain('ada@')
   expect(status).toContain('23505')
 })
+
+it.each(['classic', 'consumer'])(
+  'a buffering sink stores the records of a deleted topic, and commits none of its offsets for the new one (%s)',
+  async (protocol) => {
+    const buffered: unknown[] = []
+    const stored: unknown[] = []
+    const topicIds = new Set<unknown>()
+    let offset = 0
+    let flushes = 0
+    const sink = sinkConnector({
+      class: 'Buffering',
+      version: '1',
+      config: {},
+      open: () => ({
+        write: (records) => {
+          buffered.push(...records.map(({ value }) => value))
+          topicIds.add(records[0]!.log?.topicId)
+          offset = records.at(-1)!.offset
+        },
+        flush: () => {
+          flushes++
+          return [{ topic: 't', partition: 0, offset }]
+        },
+        onLogChanged: () => void stored.push(...buffered),
+        onPartitionsRevoked: () => void buffered.splice(0),
+      }),
+    })
+    const { kafka, ask } = await startConnect(
+      { 'value.converter': 'org.apache.kafka.connect.storage.StringConverter' },
+      [sink],
+    )
+    await kafka.producer().sendBatch('t', [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
+    await ask('PUT', '/connectors/c/config', {
+      'connector.class': 'Buffering',
+      topics: 't',
+      'consumer.override.group.protocol': protocol,
+    })
+    await expect.poll(() => buffered, WAIT).toHaveLength(3)
+    await kafka.admin().topics.delete('t')
+    await kafka.admin().topics.create({ name: 't', partitions: 1 })
+    await kafka.engine.refresh(['t'])
+    await expect.poll(() => flushes, WAIT).toBeGreaterThan(flushes + 3)
+    expect(await ask('GET', '/connectors/c/offsets')).toEqual([200, { offsets: [] }])
+    await kafka.producer().send('t', { value: 'new' })
+    await expect.poll(() => buffered, WAIT).toEqual(['new'])
+    expect([stored, topicIds.size]).toEqual([['a', 'b', 'c'], 2])
+  },
+)

@@ -1,13 +1,21 @@
 /** Runs a sink task: consumes, converts and transforms records, passes them to the connector, and commits offsets. */
 
-import { backoffMs, Mutex, sleep } from '@ottla/base'
+import { backoffMs, type LogIdentity, Mutex, sleep } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
-import { type Consumer, type ConsumerRecord, KafkaError, type RecordBatch } from '@ottla/client'
+import {
+  type Consumer,
+  type ConsumerRecord,
+  type Kafka,
+  KafkaError,
+  type RecordBatch,
+  type TopicPartition,
+} from '@ottla/client'
 import { sampleTopic } from '@ottla/client/internal'
-import { type Props, readConfig } from '../config/read.ts'
-import type { SinkConnector, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
+import { type ConfigDef, type Props, readConfig } from '../config/read.ts'
+import type { SinkConnector, SinkContext, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
 import type { Data } from '../data/schema.ts'
 import { ConfigError, RetriableError } from '../errors.ts'
+import { digestOf, fingerprintAt } from '../fingerprint.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { createChain } from './chain.ts'
@@ -20,6 +28,7 @@ import {
 } from './connector-config.ts'
 import { DeadLetterQueue, sendRuleDeadLetters } from './dead-letters.ts'
 import { InternalSinkRecord } from './internal-sink-record.ts'
+import { SinkPositions } from './sink-positions.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { runStage, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
@@ -51,13 +60,13 @@ class WorkerSinkTask {
   readonly #converters: Converters
   readonly #tolerance: Tolerance
   readonly #deadLetters: DeadLetterQueue | null
+  readonly #kafka: Kafka
   readonly #consumer: Consumer
   readonly #maxRecords: number
   #sink: SinkTask | null = null
   /** The batch that the connector is writing. */
   #batch: RecordBatch | null = null
-  /** The offsets after the last written records. */
-  readonly #writtenOffsets = new Map<string, TopicOffset>()
+  readonly #positions = new SinkPositions()
   #committedAt: number
   /** Serializes calls to the connector. */
   readonly #mutex = new Mutex()
@@ -80,36 +89,26 @@ class WorkerSinkTask {
     })
     this.#maxRecords = clients.maxPollRecords
     this.#committedAt = kafka.engine.world.clock.monotonic()
-    this.#consumer = clients.kafka('consumer').consumer<never>({
+    this.#kafka = clients.kafka('consumer')
+    this.#consumer = this.#kafka.consumer<never>({
       ...clients.consumerOptions,
       topics: topicsOf(this.#config, task.props) as never[],
       autoCommit: false,
       signal: task.signal,
       onPartitionsRevoked: async (partitions) => {
-        await this.#commitBeforeRevoke()
-        for (const { topic, partition } of partitions) this.#writtenOffsets.delete(`${topic}-${partition}`)
-        await this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
+        await this.#commitBeforeRevoke(partitions)
+        await this.#mutex.runExclusive(() => this.#forget(partitions))
       },
       // Another task resumes from the last committed offsets.
-      onPartitionsLost: (partitions) => {
-        this.#writtenOffsets.clear()
-        return this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
-      },
+      onPartitionsLost: (partitions) => this.#mutex.runExclusive(() => this.#forget(partitions)),
     })
   }
 
   async read(connector: SinkConnector): Promise<void> {
     const { signal } = this.#task
-    this.#sink = await connector.open({
-      config: readConfig(connector.config, this.#task.props),
-      props: this.#task.props,
-      name: this.#task.connector,
-      signal,
-      logger: this.#host.logger,
-      reportRetry: (reason) => this.#reportSinkRetry(reason === null ? null : new RetriableError(reason)),
-      reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
-      touch: () => this.#batch?.touch(),
-      hasSecrets: () => this.#hasSecrets(),
+    const context = this.#contextFor(connector)
+    await this.#withRetries(async () => {
+      this.#sink = await connector.open(context)
     })
     const ended = new AbortController()
     let failure: unknown = null
@@ -133,30 +132,78 @@ class WorkerSinkTask {
     await this.#deadLetters?.close()
   }
 
-  async #process(batch: RecordBatch): Promise<void> {
+  #contextFor(connector: SinkConnector): SinkContext<ConfigDef> {
+    const { signal, props, task } = this.#task
+    const cluster = digestOf([this.#host.kafka.engine.metadata.clusterId]).slice(0, 6)
+    return {
+      instanceId: `${this.#task.connector}-${task}-${cluster}`,
+      config: readConfig(connector.config, props),
+      props,
+      name: this.#task.connector,
+      signal,
+      logger: this.#host.logger,
+      reportRetry: (reason) => this.#reportSinkRetry(reason === null ? null : new RetriableError(reason)),
+      reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
+      touch: () => this.#batch?.touch(),
+      hasSecrets: () => this.#hasSecrets(),
+      fingerprintAt: (position) => fingerprintAt(this.#kafka, position, signal).catch(retryKafkaError),
+      confirmOwnership: () => this.#confirmOwnership().catch(retryKafkaError),
+    }
+  }
+
+  /** The coordinator rejects the commit of a member that it has replaced. */
+  async #confirmOwnership(): Promise<void> {
+    const { topic, partition, records, isStale } = this.#batch!
+    if (isStale) throw new RetriableError(`${topic}-${partition} is being reassigned`)
+    await this.#consumer.commit([{ topic, partition, offset: records[0]!.offset }])
+  }
+
+  #forget(partitions: readonly TopicPartition[]): void {
+    for (const partition of partitions) this.#positions.forget(partition)
+    this.#sink?.onPartitionsRevoked?.(partitions)
+  }
+
+  async #finishLog({ topic, partition }: TopicPartition): Promise<void> {
+    const sink = this.#sink!
+    await (sink.onLogChanged === undefined ? sink.flush?.() : sink.onLogChanged({ topic, partition }))
+    this.#forget([{ topic, partition }])
+  }
+
+  /** Returns false if the batch was abandoned. */
+  async #deliver(batch: RecordBatch): Promise<boolean> {
+    if (!this.#positions.isContinuedBy(batch) && !(await this.#withRetries(() => this.#finishLog(batch)))) return false
+    this.#positions.markDelivered(batch)
     const records: SinkRecord[] = []
     for (const original of batch.records) {
-      const first = this.#convert(original)
-      const record = first instanceof Promise ? await this.#convertWithRetries(original, first) : first
+      const first = this.#convert(original, batch.log)
+      const record = first instanceof Promise ? await this.#convertWithRetries(original, batch.log, first) : first
       if (record !== null) records.push(record)
     }
-    this.#batch = batch
     for (let at = 0; at < records.length; at += this.#maxRecords) {
-      await this.#write(records.slice(at, at + this.#maxRecords), batch)
+      const slice = records.slice(at, at + this.#maxRecords)
+      if (!(await this.#withRetries(() => this.#sink!.write(slice)))) return false
       batch.touch()
     }
+    return true
+  }
+
+  async #process(batch: RecordBatch): Promise<void> {
+    // The partition may have been lost while the batch waited for a commit.
+    if (batch.isStale) return
+    this.#batch = batch
+    const isWritten = await this.#deliver(batch)
     this.#batch = null
-    const { topic, partition, offset } = batch.records.at(-1)!
-    this.#writtenOffsets.set(`${topic}-${partition}`, { topic, partition, offset: offset + 1 })
+    if (!isWritten) return
+    this.#positions.markWritten(batch)
     const { clock } = this.#host.kafka.engine.world
     if (this.#host.worker['topic.tracking.enable']) {
-      await this.#host.statuses.addTopic(this.#task.connector, this.#task.task, topic, clock.now())
+      await this.#host.statuses.addTopic(this.#task.connector, this.#task.task, batch.topic, clock.now())
     }
     if (clock.monotonic() - this.#committedAt >= this.#host.worker['offset.flush.interval.ms']) await this.#commitNow()
   }
 
   /** `first` is the result of the first attempt. */
-  async #convertWithRetries(original: ConsumerRecord, first: Converted): Promise<SinkRecord | null> {
+  async #convertWithRetries(original: ConsumerRecord, log: LogIdentity, first: Converted): Promise<SinkRecord | null> {
     const { topic, partition, offset } = original
     const where = { topic, partition, offset }
     let attempts = 0
@@ -164,7 +211,7 @@ class WorkerSinkTask {
       return await this.#tolerance.attempt(
         async () => {
           try {
-            return await (attempts++ === 0 ? first : this.#convert(original))
+            return await (attempts++ === 0 ? first : this.#convert(original, log))
           } catch (error) {
             throw error instanceof StageError ? this.#redact(error) : error
           }
@@ -179,27 +226,32 @@ class WorkerSinkTask {
     }
   }
 
-  /** Retries for as long as the connector throws RetriableError. */
-  async #write(records: readonly SinkRecord[], batch: RecordBatch): Promise<void> {
+  /**
+   * Retries for as long as the connector throws RetriableError. Returns false if the current batch becomes stale in the
+   * meantime: writing it after an outage could overwrite newer values from the partition's next owner.
+   */
+  async #withRetries(call: () => void | Promise<void>): Promise<boolean> {
+    const { signal, reportRetry } = this.#task
     for (let retries = 0; ; retries++) {
       try {
-        await this.#sink!.write(records)
-        this.#task.reportRetry(null)
-        return
+        await call()
+        reportRetry(null)
+        return true
       } catch (error) {
-        if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw this.#redactSinkError(error)
+        if (!(error instanceof RetriableError) || signal.aborted) throw this.#redactSinkError(error)
         this.#reportSinkRetry(error)
-        batch.touch()
-        await sleep(
-          this.#host.kafka.engine.world.clock,
-          backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS),
-          this.#task.signal,
-        )
+      }
+      this.#batch?.touch()
+      await sleep(this.#kafka.engine.world.clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
+      signal.throwIfAborted()
+      if (this.#batch?.isStale === true) {
+        reportRetry(null)
+        return false
       }
     }
   }
 
-  #convert(original: ConsumerRecord): Converted {
+  #convert(original: ConsumerRecord, log: LogIdentity): Converted {
     const { topic } = original
     const { key, value, header } = this.#converters
     const parts = [
@@ -213,18 +265,26 @@ class WorkerSinkTask {
         parts.push(runStage('HEADER_CONVERTER', () => header.fromBytes(topic, one)))
       }
     }
-    if (!parts.some((part) => part instanceof Promise)) return this.#applyTransforms(original, parts as Data[], names)
-    return Promise.all(parts.map(async (part) => await part)).then((all) => this.#applyTransforms(original, all, names))
+    if (!parts.some((part) => part instanceof Promise))
+      return this.#applyTransforms(original, log, parts as Data[], names)
+    return Promise.all(parts.map(async (part) => await part)).then((all) =>
+      this.#applyTransforms(original, log, all, names),
+    )
   }
 
   /** `parts` has the key, the value, and a header for each of `names`. */
-  #applyTransforms(original: ConsumerRecord, parts: readonly Data[], names: readonly string[]): Converted {
+  #applyTransforms(
+    original: ConsumerRecord,
+    log: LogIdentity,
+    parts: readonly Data[],
+    names: readonly string[],
+  ): Converted {
     const { topic, partition, offset, timestamp } = original
     const headers = names.map((key, at) => ({ key, data: parts[2 + at]! }))
     const read: ConnectRecord = { topic, partition, offset, timestamp, headers, key: parts[0]!, value: parts[1]! }
     return runStage('TRANSFORMATION', () => {
       const changed = this.#transform(read)
-      return changed === null ? null : new InternalSinkRecord(changed, original)
+      return changed === null ? null : new InternalSinkRecord(changed, original, log)
     })
   }
 
@@ -273,12 +333,16 @@ class WorkerSinkTask {
     }
   }
 
-  async #commitBeforeRevoke(): Promise<void> {
+  async #commitBeforeRevoke(partitions: readonly TopicPartition[]): Promise<void> {
     try {
+      if (this.#sink?.onLogChanged !== undefined) {
+        for (const deleted of await this.#positions.findDeleted(partitions, this.#kafka))
+          await this.#mutex.runExclusive(() => this.#finishLog(deleted))
+      }
       await this.#commit()
     } catch (error) {
       const message = 'a sink could not commit its last records, so another task writes them again'
-      const details = { connector: this.#task.connector, error: (error as Error).message }
+      const details = { connector: this.#task.connector, error: (this.#redactSinkError(error) as Error).message }
       this.#host.logger.log('warn', message, details)
     }
   }
@@ -289,13 +353,13 @@ class WorkerSinkTask {
 
   async #commitNow(): Promise<void> {
     this.#committedAt = this.#host.kafka.engine.world.clock.monotonic()
+    if (this.#sink === null) return
     // A buffering sink may have offsets to commit even if no new records arrived.
-    if (this.#sink === null || (this.#writtenOffsets.size === 0 && this.#sink.flush === undefined)) return
-    const written = [...this.#writtenOffsets.values()]
-    const offsets = (await this.#flush(this.#sink)) ?? written
+    const flushed = (await this.#flush(this.#sink)) ?? this.#positions.uncommitted
+    const offsets = this.#positions.committable(flushed, this.#consumer)
     try {
       if (offsets.length > 0) await this.#consumer.commit(offsets)
-      this.#writtenOffsets.clear()
+      this.#positions.markCommitted()
     } catch (error) {
       // Commits can fail during a rebalance, for example. The next commit covers the same records.
       if (!(error instanceof KafkaError)) throw error
@@ -303,6 +367,10 @@ class WorkerSinkTask {
       this.#host.logger.log('warn', message, { connector: this.#task.connector, error: error.message })
     }
   }
+}
+
+function retryKafkaError(error: unknown): never {
+  throw error instanceof KafkaError ? new RetriableError(error.message, { cause: error }) : error
 }
 
 function topicsOf(config: SinkConfig, props: Props): readonly (string | RegExp)[] {

@@ -7,6 +7,7 @@ import { DataError } from '../../errors.ts'
 import type { SearchConfig } from './config.ts'
 
 const MAX_NAME_BYTES = 255
+const MAX_ID_BYTES = 512
 
 /** Index names must be lower case. */
 export function indexOf(config: SearchConfig, topic: string): string {
@@ -14,8 +15,27 @@ export function indexOf(config: SearchConfig, topic: string): string {
   return (mapped ?? topic).toLowerCase().slice(0, MAX_NAME_BYTES)
 }
 
-/** The bulk request lines for a record, or null if it changes nothing. Throws a DataError. */
-export function operationOf(config: SearchConfig, record: SinkRecord): string | null {
+export interface Operation {
+  readonly record: SinkRecord
+  /** `create` is for ids that are derived from the offset. */
+  readonly action: 'create' | 'index' | 'update' | 'delete'
+  readonly target: { readonly _index: string; readonly _id: string }
+  readonly version: { readonly version: number; readonly version_type: 'external' | 'external_gte' } | null
+  /** The document as JSON. null for a deletion. */
+  readonly source: string | null
+}
+
+/** The lines of an operation in a bulk request. */
+export function linesOf({ action, target, version, source }: Operation): string {
+  if (action === 'update') {
+    return `${JSON.stringify({ update: { ...target, retry_on_conflict: 5 } })}\n{"doc":${source},"doc_as_upsert":true}\n`
+  }
+  const header = `${JSON.stringify({ [action]: { ...target, ...version } })}\n`
+  return source === null ? header : `${header}${source}\n`
+}
+
+/** Returns null if the record changes nothing. Throws a DataError. */
+export function operationOf(config: SearchConfig, record: SinkRecord): Operation | null {
   const ignoresKey = config['key.ignore'] || config['topic.key.ignore'].includes(record.topic)
   const { topic, partition, offset, value, valueSchema } = record
   if (value === null) {
@@ -25,16 +45,16 @@ export function operationOf(config: SearchConfig, record: SinkRecord): string | 
     if (behavior === 'FAIL') throw new DataError('the record has no value. See behavior.on.null.values')
   }
   const target = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
-  // External versioning makes a redelivered record a no-op.
-  const version = ignoresKey ? {} : { version: versionOf(config, record), version_type: 'external' }
-  if (value === null) return `${JSON.stringify({ delete: { ...target, ...version } })}\n`
-  const document = toJson(valueSchema, value, { decimals: 'NUMERIC' })
+  if (target._id === '' || Buffer.byteLength(target._id) > MAX_ID_BYTES)
+    throw new DataError(`the id of a document must have 1 to ${MAX_ID_BYTES} bytes`)
+  // Updates cannot have external versions, so the version of an upserted document is unrelated to any offset.
+  const isUpsert = config['write.method'].toUpperCase() === 'UPSERT'
+  const version = ignoresKey || isUpsert ? null : versionOf(config, record)
+  if (value === null) return { record, action: 'delete', target, version, source: null }
+  const document = toJson(valueSchema, value, { decimals: 'NUMERIC', useDefaults: 'if-required' })
   if (!isFields(document)) throw new DataError('a document needs a value that is an object with fields')
-  if (config['write.method'].toUpperCase() === 'INSERT') {
-    return `${JSON.stringify({ index: { ...target, ...version } })}\n${JSON.stringify(document)}\n`
-  }
-  const update = { update: { ...target, retry_on_conflict: 5 } }
-  return `${JSON.stringify(update)}\n${JSON.stringify({ doc: document, doc_as_upsert: true })}\n`
+  const keyedAction = isUpsert ? 'update' : 'index'
+  return { record, action: ignoresKey ? 'create' : keyedAction, target, version, source: JSON.stringify(document) }
 }
 
 function idOf({ key, keySchema }: SinkRecord): string {
@@ -43,10 +63,10 @@ function idOf({ key, keySchema }: SinkRecord): string {
   throw new DataError('the id of a document must be a string or a number, and not an object. See key.ignore')
 }
 
-function versionOf(config: SearchConfig, { headers, offset }: SinkRecord): number {
+function versionOf(config: SearchConfig, { headers, offset }: SinkRecord): Operation['version'] {
   const name = config['external.version.header']
-  if (name === null) return offset
+  if (name === null) return { version: offset, version_type: 'external_gte' }
   const version = Number(headers.findLast(({ key }) => key === name)?.value ?? Number.NaN)
-  if (Number.isSafeInteger(version) && version >= 0) return version
+  if (Number.isSafeInteger(version) && version >= 0) return { version, version_type: 'external' }
   throw new DataError(`the header ${name} is not a version`)
 }

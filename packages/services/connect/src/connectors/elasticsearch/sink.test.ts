@@ -61,10 +61,9 @@ async function openSink(
 
 it('writes again if the server is busy, and rejects only documents that it refuses', async () => {
   const refused = { status: 400, error: { type: 'mapper_parsing_exception', reason: 'not a date' } }
-  const conflict = { status: 409, error: { type: 'version_conflict_engine_exception', reason: 'newer' } }
   const { task, bulks, rejected } = await openSink([
     [refused, { status: 429 }],
-    [refused, conflict],
+    [refused, { status: 201 }],
   ])
   const records = [record(4, { day: 'x' }), record(5, { day: 'y' })]
   await expect(task.write(records)).rejects.toThrow(RetriableError)
@@ -72,12 +71,14 @@ it('writes again if the server is busy, and rejects only documents that it refus
   await task.write(records)
   expect(rejected).toEqual(['mapper_parsing_exception: not a date'])
   expect(bulks[1]).toBe(bulks[0])
-  expect(bulks[0]!.split('\n')[0]).toBe('{"index":{"_index":"orders","_id":"k","version":4,"version_type":"external"}}')
+  expect(bulks[0]!.split('\n')[0]).toBe(
+    '{"index":{"_index":"orders","_id":"k","version":4,"version_type":"external_gte"}}',
+  )
 })
 
 it('topic.index.map names the index of a topic', () => {
   const config = readConfig(searchConfig, { 'connection.url': 'http://a', 'topic.index.map': 'Order:x,Orders:sales' })
-  expect(operationOf(config, record(1, { a: 1 }))).toContain('"_index":"sales"')
+  expect(operationOf(config, record(1, { a: 1 }))?.target._index).toBe('sales')
 })
 
 it.each([true, false])('a warning quotes a value only if records have no secrets (secrets: %s)', async (hasSecrets) => {

@@ -1,32 +1,26 @@
 /** Stores records as documents in Elasticsearch or OpenSearch. Accepts the settings of Confluent's connector. */
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
-import { DataError, RetriableError } from '../../errors.ts'
+import { DataError } from '../../errors.ts'
+import { BulkWriter, type ItemError } from './bulk-writer.ts'
 import { requireSuccess, SearchClient } from './client.ts'
 import { otherSearchSettings, searchConfig } from './config.ts'
-import { indexOf, operationOf } from './document.ts'
+import { indexOf, type Operation, operationOf } from './document.ts'
 import { mappingOf } from './mapping.ts'
 
-/** The server has a newer version of the document already. */
-const CONFLICT = 409
 const NOT_FOUND = 404
 const HIDDEN_REASON = 'the details are hidden, because records have encrypted or tagged data'
-
-interface BulkItemResult {
-  readonly status: number
-  readonly error?: { readonly type: string; readonly reason: string }
-}
-
-interface BulkResponse {
-  readonly errors: boolean
-  readonly items: readonly Readonly<Record<string, BulkItemResult>>[]
-}
 
 export const elasticsearchSink: Connector = sinkConnector({
   class: 'io.confluent.connect.elasticsearch.ElasticsearchSinkConnector',
   version: '1.0.0',
   config: searchConfig,
   otherSettings: otherSearchSettings,
-  open: async ({ config, name, signal, logger, reject, hasSecrets }): Promise<SinkTask> => {
+  validate: (config) =>
+    config['external.version.header'] !== null && config['write.method'].toUpperCase() === 'UPSERT'
+      ? { 'external.version.header': 'Needs write.method=INSERT, because updates cannot have external versions' }
+      : {},
+  open: async (context): Promise<SinkTask> => {
+    const { config, name, signal, logger, reject, hasSecrets } = context
     const client = new SearchClient(config, signal)
     const preparedTopics = new Set<string>()
 
@@ -52,45 +46,33 @@ export const elasticsearchSink: Connector = sinkConnector({
       logger.log('warn', 'a document was refused', { connector: name, topic, partition, offset, error })
     }
 
-    const refuse = async (record: SinkRecord, type: string, reason: string): Promise<void> => {
+    const onMalformed = async (record: SinkRecord, { type, reason }: ItemError): Promise<void> => {
       const behavior = config['behavior.on.malformed.documents'].toUpperCase()
       if (behavior === 'FAIL') await reject(record, new DataError(`${type}: ${reason}`))
       if (behavior === 'WARN') warn(record, type, reason)
     }
 
-    const store = async (records: readonly SinkRecord[], operations: readonly string[]): Promise<void> => {
-      const response = requireSuccess(await client.request('POST', '/_bulk', operations.join('')), 'documents')
-      const { errors, items } = response.body as BulkResponse
-      if (!errors) return
-      const results = items.map((item) => Object.values(item)[0]!)
-      const busy = results.find(({ status }) => status === 429 || status >= 500)
-      if (busy !== undefined) throw new RetriableError(`the server is busy: ${busy.error?.reason ?? busy.status}`)
-      for (const [at, { status, error }] of results.entries()) {
-        if (error !== undefined && status !== CONFLICT) await refuse(records[at]!, error.type, error.reason)
-      }
-    }
+    const writer = new BulkWriter(client, { ...context, onMalformed })
 
-    // Fail at startup on a wrong address or password, rather than at the first record.
+    // Report a wrong address or password at startup, rather than at the first record.
     requireSuccess(await client.request('GET', '/'), 'the connection')
     return {
       write: async (all) => {
         for (let at = 0; at < all.length; at += config['batch.size']) {
-          const records: SinkRecord[] = []
-          const operations: string[] = []
+          const operations: Operation[] = []
           for (const record of all.slice(at, at + config['batch.size'])) {
             try {
               const operation = operationOf(config, record)
               if (operation === null) continue
               await ensureIndex(record)
               operations.push(operation)
-              records.push(record)
             } catch (error) {
               if (!(error instanceof DataError)) throw error
               if (config['drop.invalid.message']) warn(record, error.name, error.message)
               else await reject(record, error)
             }
           }
-          if (records.length > 0) await store(records, operations)
+          await writer.write(operations)
         }
       },
     }

@@ -12,6 +12,7 @@ import type { HttpSinkConfig } from './sink-config.ts'
 /** The bounds for a Retry-After delay. */
 const MIN_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 600_000
+const UNAVAILABLE_STATUSES = new Set([408, 502, 503, 504])
 
 /** A failure attributed to a record in the request. */
 export class RecordRejectedError extends DataError {
@@ -22,6 +23,9 @@ export class RecordRejectedError extends DataError {
     this.isTooLarge = isTooLarge
   }
 }
+
+/** The server cannot be reached, or says that it is temporarily unavailable. */
+class UnavailableError extends Error {}
 
 export class Endpoint {
   readonly #config: HttpSinkConfig
@@ -60,9 +64,10 @@ export class Endpoint {
       } catch (error) {
         const isFinal =
           error instanceof RecordRejectedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
-        if (isFinal || retriesLeft-- <= 0 || signal.aborted) throw error
+        const isCounted = !(error instanceof UnavailableError)
+        if (isFinal || (isCounted && retriesLeft-- <= 0) || signal.aborted) throw error
         this.#reportRetry((error as Error).message)
-        await pause(this.#config['retry.backoff.ms'], signal)
+        await pause(Math.max(this.#config['retry.backoff.ms'], isCounted ? 0 : MIN_BACKOFF_MS), signal)
       }
     }
   }
@@ -87,7 +92,8 @@ export class Endpoint {
     }
     if (status < 400) throw new ConfigError(`${message}. The sink follows no redirect: put the new address in http.url`)
     const isRecordError = this.#config['http.record.errors'].includes(String(status))
-    throw isRecordError ? new RecordRejectedError(message, status === 413) : new Error(message)
+    if (isRecordError) throw new RecordRejectedError(message, status === 413)
+    throw UNAVAILABLE_STATUSES.has(status) ? new UnavailableError(message) : new Error(message)
   }
 
   async #signForAws(given: Record<string, string>, body: string | Buffer): Promise<Record<string, string>> {
@@ -112,11 +118,15 @@ export class Endpoint {
       await responseText(response)
       return response
     } catch (error) {
+      // Network errors have a cause. Others, such as an invalid header, would fail again.
+      const { cause } = error as { readonly cause?: NodeJS.ErrnoException }
+      if (cause instanceof Error)
+        throw new UnavailableError(`${this.#address.host} cannot be reached: ${cause.message || cause.code}`, { cause })
       if (!timeout.aborted) throw error
       const message = `${this.#address.host} did not respond within ${seconds} s (http.timeout)`
       throw this.#config['http.record.errors'].includes('timeout')
         ? new RecordRejectedError(message)
-        : new Error(message)
+        : new UnavailableError(message)
     }
   }
 }

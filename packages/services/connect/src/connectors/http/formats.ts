@@ -1,11 +1,12 @@
 /** The bodies and headers of the requests of the HTTP sink. */
 import { isUtf8 } from 'node:buffer'
-import { createHash, createHmac } from 'node:crypto'
+import { createHmac } from 'node:crypto'
 import type { SinkRecord } from '../../connector.ts'
 import type { JsonOptions } from '../../converters/json-value.ts'
 import { textOf } from '../../converters/simple.ts'
 import type { Schema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
+import { digestOf } from '../../fingerprint.ts'
 import type { HttpSinkConfig } from './sink-config.ts'
 
 export interface Content {
@@ -56,10 +57,8 @@ export function signatureHeaders(
   body: string | Buffer,
   nowMs: number,
 ): Record<string, string> {
-  const offsets = createHash('sha256').update(records.map(({ offset }) => offset).join())
-  const rest = records.length === 1 ? '' : `:${offsets.digest('hex').slice(0, 16)}`
   // A dot separates the parts that are signed.
-  const id = idOf(records[0]!).replaceAll('.', '~') + rest
+  const id = idOf(records, body).replaceAll('.', '~')
   const seconds = String(Math.floor(nowMs / 1000))
   const signatures = secrets.split(' ').map((secret) => {
     const hmac = createHmac('sha256', Buffer.from(secret.slice('whsec_'.length), 'base64'))
@@ -75,8 +74,14 @@ export function bytesOf(schema: Schema | null, value: unknown, config: HttpSinkC
   return Buffer.from(textOf(schema, value, decimalsOf(config)))
 }
 
-function idOf({ topic, originalTopic = topic, partition, offset }: SinkRecord): string {
-  return `${originalTopic}:${partition}:${offset}`
+/**
+ * Without the digest, a receiver would discard the records of a recreated topic as repeats. Unlike a topic id, it stays
+ * the same for a record that is sent again from a restored or mirrored cluster.
+ */
+function idOf(records: readonly SinkRecord[], content: string | Buffer | null): string {
+  const { topic, originalTopic = topic, partition, offset } = records[0]!
+  const digest = digestOf([records.map((record) => `${record.offset}@${record.timestamp}`).join(), content])
+  return `${originalTopic}:${partition}:${offset}:${digest}`
 }
 
 function decimalsOf(config: HttpSinkConfig): JsonOptions['decimals'] {
@@ -106,9 +111,10 @@ interface CloudEvent {
 
 /** Headers of the CloudEvents Kafka binding override the default attributes. */
 function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
+  const data = bytesOf(record.valueSchema, record.value, config)
   const attributes = new Map([
     ['specversion', '1.0'],
-    ['id', idOf(record)],
+    ['id', idOf([record], data)],
     ['source', `/topics/${record.topic}`],
     ['type', config['cloudevents.type']],
   ])
@@ -126,7 +132,7 @@ function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
       throw new DataError(`the header ${name} is not a valid CloudEvents attribute: use lower-case letters and digits`)
   }
   if (!/^[ -~]+$/.test(contentType)) throw new DataError('the header content-type is not a media type')
-  return { attributes, contentType, data: bytesOf(record.valueSchema, record.value, config) }
+  return { attributes, contentType, data }
 }
 
 const isEvent = (contentType: string): boolean => contentType.toLowerCase().startsWith('application/cloudevents')

@@ -68,13 +68,20 @@ it('splits a batch that is too large, even if errors are not tolerated', async (
   expect(bodies).toEqual(['a,b,c', 'a,b', 'c'])
 })
 
-it.each([401, 404, 503, 302])('status %i fails the task without writing dead letters', async (status) => {
+it.each([401, 404, 302])('status %i fails the task without writing dead letters', async (status) => {
   const { shows, dead, bodies } = await start(['a', 'b'], TOLERANT, (_, response) =>
     response.writeHead(status, { location: '/inner' }).end(),
   )
   await shows('status', 'FAILED')
   await shows('status', `responded with ${status}`)
   expect([new Set(bodies), await dead()]).toEqual([new Set(['a']), []])
+})
+
+it('retries an unavailable server beyond max.retries', async () => {
+  const statuses = [502, 503, 504, 200]
+  const { done, dead } = await start(['a'], TOLERANT, (_, response) => response.writeHead(statuses.shift()!).end())
+  await done()
+  expect([statuses, await dead()]).toEqual([[], []])
 })
 
 it('waits for a busy server without using up its retries, with the same id', async () => {
@@ -84,7 +91,7 @@ it('waits for a busy server without using up its retries, with the same id', asy
     response.writeHead([429, 503, 200][ids.push(headers['webhook-id']) - 1]!, { 'retry-after': '0' }).end(),
   )
   await done()
-  expect([ids, await dead()]).toEqual([['in:0:0', 'in:0:0', 'in:0:0'], []])
+  expect([ids, await dead()]).toEqual([[expect.stringMatching(/^in:0:0:[\da-f]{16}$/), ids[0], ids[0]], []])
   const asked = ['7', 'Thu, 01 Jan 1970 00:01:00 GMT', '-1', 'soon', null]
   expect(asked.map((one) => parseRetryAfter(one, 1000))).toEqual([7000, 59_000, null, null, null])
 })

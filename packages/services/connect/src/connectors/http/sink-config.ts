@@ -92,6 +92,9 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
   'batch.prefix': string('The string before the records, in the format `value`.', { default: '' }),
   'batch.separator': string('The separator between two records, in the format `value`.', { default: '\n' }),
   'batch.suffix': string('The string after the records, in the format `value`.', { default: '\n' }),
-  'max.retries': int('The number of retries if a request fails.', { default: 1 }),
+  'max.retries': int(
+    'The number of retries if a request fails. Requests to an unavailable server are retried without limit.',
+    { default: 1 },
+  ),
   'retry.backoff.ms': long('The backoff before a retry.', { default: 3000 }),
 }

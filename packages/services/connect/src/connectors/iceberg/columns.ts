@@ -22,6 +22,10 @@ const LOGICAL_TYPES: ReadonlyMap<string | undefined, string> = new Map([
   [LogicalType.date, 'date'],
   [LogicalType.time, 'time'],
   [LogicalType.timestamp, 'timestamptz'],
+  ['time-micros', 'time'],
+  ['timestamp-micros', 'timestamptz'],
+  ['local-timestamp-millis', 'timestamp'],
+  ['local-timestamp-micros', 'timestamp'],
 ])
 
 export interface ColumnOptions {
@@ -182,7 +186,8 @@ function kindOf({ schema, value }: Sample): string | null {
     return `decimal(${MAX_DIGITS}, ${Math.max(scale, 0)})`
   }
   if (schema?.type === 'array') return 'list'
-  if (schema !== null) return LOGICAL_TYPES.get(schema.name) ?? TYPES[schema.type] ?? schema.type
+  if (schema !== null)
+    return LOGICAL_TYPES.get(schema.avroLogicalType ?? schema.name) ?? TYPES[schema.type] ?? schema.type
   if (typeof value === 'string' || typeof value === 'boolean') return typeof value
   if (typeof value === 'bigint' || Number.isSafeInteger(value)) return 'long'
   if (typeof value === 'number' || value instanceof Decimal) return 'double'

@@ -1,5 +1,6 @@
 import { SimRandom } from '@ottla/io-sim'
 import { expect, it, vi } from 'vitest'
+import type { SinkRecord } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import { Lake, numbers, recordOf, recordsOf } from './lake.test-support.ts'
 import type { IcebergTask } from './sink.ts'
@@ -20,7 +21,7 @@ it('reports offsets only after the table has the rows, under the topic before a 
   expect(await task.flush()).toEqual([{ topic: 'raw', partition: 0, offset: 4 }])
   expect(lake.orders.snapshots[0]!.summary).toMatchObject({
     'total-records': '3',
-    'ottla.offsets.lake': '{"raw-0":{"offset":3,"timestamp":1002}}',
+    'ottla.offsets.lake': '{"raw-0":{"offset":3,"timestamp":1002,"first":{"offset":0}}}',
   })
 })
 
@@ -139,7 +140,54 @@ it('drops the rows of a revoked partition, and takes them again', async () => {
   expect(await lake.numbers()).toEqual([0, 1, 7])
 })
 
-it('stops if the topic or table was recreated', async () => {
+/** The records have the values from `base + from` on, and the timestamps of their offsets. */
+function inLog(topicId: string, from: number, to: number, { base = 0, leaderEpoch = 0 } = {}): SinkRecord[] {
+  const log = { clusterId: 'east', topicId, partition: 0 }
+  return numbers(from, to).map((offset) => ({
+    ...recordOf(offset, { n: base + offset }),
+    log,
+    leaderEpoch,
+    fingerprint: String(base + offset),
+  }))
+}
+
+async function storeWithNewTask(lake: Lake, records: readonly SinkRecord[]): Promise<void> {
+  const task = await lake.task()
+  await task.write(records)
+  await task.commit()
+}
+
+it('stores the records that replace truncated ones, once', async () => {
+  const lake = await Lake.start()
+  await storeWithNewTask(lake, inLog('a', 0, 6))
+  const truncated = [...inLog('a', 0, 2), ...inLog('a', 2, 5, { base: 100, leaderEpoch: 1 })]
+  await storeWithNewTask(lake, truncated.slice(0, 4))
+  await storeWithNewTask(lake, truncated)
+  expect(await lake.numbers()).toEqual([...numbers(0, 6), 102, 103, 104])
+})
+
+it('keeps a position for each log', async () => {
+  const lake = await Lake.start()
+  for (const end of [2, 3]) {
+    await storeWithNewTask(lake, inLog('a', 0, end))
+    await storeWithNewTask(lake, inLog('b', 0, end, { base: 100 }))
+  }
+  expect(await lake.numbers()).toEqual([0, 1, 2, 100, 101, 102])
+})
+
+it('continues at a position without a log, and after a restore with newer records', async () => {
+  const lake = await Lake.start()
+  await storeWithNewTask(lake, recordsOf(0, 3))
+  lake.orders.properties = { 'ottla.offsets.lake': '{"orders-0":{"offset":3,"timestamp":1002}}' }
+  await storeWithNewTask(lake, inLog('a', 1, 5))
+  await storeWithNewTask(
+    lake,
+    inLog('b', 2, 3, { base: 100 }).map((record) => ({ ...record, timestamp: 2000 })),
+  )
+  expect(await lake.numbers()).toEqual([0, 1, 2, 3, 4, 102])
+})
+
+it('stops if the table, or a topic without an id, was recreated', async () => {
   const lake = await Lake.start()
   const task = await lake.task()
   await store(task, 0, 5)
@@ -209,4 +257,16 @@ it('refuses a manifest list that is cut off', async () => {
   const [key, bytes] = [...lake.bucket.objects].find(([name]) => name.includes('/snap-'))!
   lake.bucket.objects.set(key, bytes.subarray(0, -20))
   await expect(store(task, 1, 2)).rejects.toThrow('cannot be read: it is truncated')
+})
+
+it('stops if the catalog has lost an acknowledged commit', async () => {
+  const lake = await Lake.start()
+  const task = await lake.task()
+  await store(task, 0, 2)
+  const before = { ...lake.orders }
+  await store(task, 2, 4)
+  lake.tables.set('orders', before)
+  await expect(store(task, 4, 5)).rejects.toThrow('lost committed rows of orders-0 from offset 2')
+  await store(await lake.task(), 0, 5)
+  expect(await lake.numbers()).toEqual(numbers(0, 5))
 })

@@ -37,6 +37,7 @@ export interface IcebergConfig {
   readonly 'iceberg.catalog.s3.secret-access-key': string | null
   readonly 'iceberg.catalog.s3.session-token': string | null
   readonly 'ottla.buffer.bytes': number
+  readonly 'ottla.diverged.log.behavior': string
   readonly 'ottla.expire.snapshots': boolean
 }
 
@@ -96,6 +97,10 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
     default: 128 * 1024 * 1024,
     check: atLeast(1),
   }),
+  'ottla.diverged.log.behavior': string(
+    'What to do after a restore or failover if the table may already have some of the next records. `append` accepts duplicates.',
+    { default: 'fail', oneOf: ['fail', 'append'] },
+  ),
   'ottla.expire.snapshots': boolean('Whether to expire snapshots by `history.expire.*` of the table.', off),
 }
 

@@ -1,4 +1,4 @@
-/** The consumed position of each Kafka partition, kept in a table property that every commit updates. */
+/** The consumed position in each Kafka log, kept in a table property that every commit updates. */
 import * as v from 'valibot'
 import type { SinkRecord } from '../../connector.ts'
 import type { Table } from './metadata.ts'
@@ -6,21 +6,44 @@ import type { Table } from './metadata.ts'
 export interface Position {
   /** The offset of the next record. */
   readonly offset: number
-  /** The highest timestamp so far, in ms. A newer record at a lower offset indicates a recreated topic. */
+  /** The highest timestamp so far, in ms. A newer record cannot be in the table, whatever its offset. */
   readonly timestamp: number
+  /** The leader epoch and the fingerprint of the last record. */
+  readonly leaderEpoch?: number | undefined
+  readonly fingerprint?: string | undefined
+  /** The first record that the table received from this log. */
+  readonly first?: { readonly offset: number; readonly fingerprint?: string | undefined } | undefined
 }
 
-/** Keyed by `TOPIC-PARTITION`. */
+/** Keyed by `logKey`. Earlier versions used `partitionKey`; the next log that commits takes over such an entry. */
 export type Positions = Map<string, Position>
 
-const stored = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.record(v.string(), v.object({ offset: v.pipe(v.number(), v.safeInteger()), timestamp: v.number() })),
-)
+const integer = v.pipe(v.number(), v.safeInteger())
+const recordEntries = { offset: integer, fingerprint: v.optional(v.string()) }
+const position = v.object({
+  ...recordEntries,
+  timestamp: v.number(),
+  leaderEpoch: v.optional(integer),
+  first: v.optional(v.object(recordEntries)),
+})
+const stored = v.pipe(v.string(), v.parseJson(), v.record(v.string(), position))
 
 export function partitionKey(of: Pick<SinkRecord, 'topic' | 'originalTopic' | 'partition'>): string {
   return `${of.originalTopic ?? of.topic}-${of.partition}`
+}
+
+/** `TOPIC-PARTITION@CLUSTER_ID/TOPIC_ID` */
+export function logKey(record: SinkRecord): string {
+  const { log } = record
+  return log === undefined ? partitionKey(record) : `${partitionKey(record)}@${log.clusterId}/${log.topicId}`
+}
+
+export function partitionKeyOfLog(key: string): string {
+  return key.split('@', 1)[0]!
+}
+
+export function positionIn(positions: Positions, key: string): Position | undefined {
+  return positions.get(key) ?? positions.get(partitionKeyOfLog(key))
 }
 
 export function positionsProperty(connector: string, branch: string): string {
@@ -33,7 +56,25 @@ export function positionsOf(table: Table, property: string): Positions {
   return new Map(Object.entries(output))
 }
 
+/** Whether a record of the same log precedes the position. One with a higher epoch has replaced a truncated record. */
+export function covers(at: Position | undefined, record: Pick<Position, 'offset' | 'leaderEpoch'>): boolean {
+  return at !== undefined && record.offset < at.offset && (record.leaderEpoch ?? -1) <= (at.leaderEpoch ?? Infinity)
+}
+
+/** Combines two positions in one log. After a truncation, the later one can have the lower offset. */
 export function furthest(a: Position | undefined, b: Position): Position {
   if (a === undefined) return b
-  return { offset: Math.max(a.offset, b.offset), timestamp: Math.max(a.timestamp, b.timestamp) }
+  const epochs = a.leaderEpoch === undefined || b.leaderEpoch === undefined ? 0 : b.leaderEpoch - a.leaderEpoch
+  const { offset, leaderEpoch, fingerprint } = (epochs || b.offset - a.offset) >= 0 ? b : a
+  return { offset, timestamp: Math.max(a.timestamp, b.timestamp), leaderEpoch, fingerprint, first: a.first }
+}
+
+export function mergePositions(committed: Positions, buffered: Positions): Positions {
+  const merged = new Map(committed)
+  for (const [key, next] of buffered) {
+    const previous = positionIn(merged, key)
+    merged.delete(partitionKeyOfLog(key))
+    merged.set(key, furthest(previous, next))
+  }
+  return merged
 }

@@ -1,15 +1,18 @@
 /** Iceberg's primitive types: their values, and their forms in Parquet, in Avro and in bounds. */
 import { Decimal, stringifyJson } from '@ottla/base'
 import type { SchemaElement } from 'hyparquet'
+import type { Schema } from '../../data/schema.ts'
+import { integerTimeOf, parseIsoMicros } from '../../data/times.ts'
 import { MS_PER_DAY } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
+import { DAY_US, floorDiv } from '../debezium/times.ts'
 
 /** Dates are days. Times are bigints of microseconds, decimals are unscaled bigints, and UUIDs are bytes. */
 export type Value = boolean | number | bigint | string | Uint8Array
 
 export interface Primitive {
   /** Converts a record value. Returns undefined if the conversion would be lossy. */
-  readonly read: (value: unknown) => Value | undefined
+  readonly read: (value: unknown, schema?: Schema) => Value | undefined
   readonly parquet: Omit<SchemaElement, 'name'>
   /** The Avro type. For `fixed`, the caller must add a name. */
   readonly avro: string | Readonly<Record<string, unknown>>
@@ -21,7 +24,6 @@ export interface Primitive {
 const MIN_TIMESTAMP_MS = -62_135_596_800_000
 const MAX_TIMESTAMP_MS = 253_402_300_799_999
 const MAX_NUMBER_LENGTH = 100
-const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/
 
 function toDecimal(value: unknown, scale: number): Decimal | undefined {
   const isText = typeof value === 'string' && value.length <= MAX_NUMBER_LENGTH
@@ -45,28 +47,36 @@ function toFloat(value: unknown): number | undefined {
   return Number.isFinite(number) ? number : undefined
 }
 
-/** From a Date, epoch milliseconds, or ISO 8601. A text without a zone is in UTC. */
-function toMicros(value: unknown, hasZone = true): bigint | undefined {
-  if (typeof value !== 'string') {
-    const ms = value instanceof Date ? value.getTime() : value
-    const isValid = typeof ms === 'number' && Number.isInteger(ms) && ms >= MIN_TIMESTAMP_MS && ms <= MAX_TIMESTAMP_MS
-    return isValid ? BigInt(ms) * 1000n : undefined
+/** From a Date, ISO 8601, or an integer. Without a unit in its schema, the integer is in milliseconds. */
+function toMicros(
+  value: unknown,
+  schema: Schema | undefined,
+  type: 'time' | 'timestamp' | 'timestamptz',
+): bigint | undefined {
+  const typed = integerTimeOf(schema, value)
+  if (typed !== null) {
+    const fits = typed.isTimeOfDay === (type === 'time') && typed.nanos % 1000n === 0n
+    return fits ? inRange(typed.nanos / 1000n) : undefined
   }
-  const [, day, minute = '00:00', second = '00', fraction = '', zone = 'Z'] = TIMESTAMP.exec(value) ?? []
-  // Date.parse accepts February 30.
-  if (day === undefined || new Date(day).getUTCDate() !== Number(day.slice(-2))) return undefined
-  const offset = zone === 'Z' || !hasZone ? 'Z' : `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}`
-  const start = toMicros(Date.parse(`${day}T${minute}:${second}${offset}`))
-  return start === undefined ? undefined : start + BigInt(fraction.padEnd(6, '0').slice(0, 6))
+  if (typeof value === 'string') return inRange(parseIsoMicros(value, type !== 'timestamp'))
+  const ms = value instanceof Date ? value.getTime() : value
+  return Number.isInteger(ms) ? inRange(BigInt(ms as number) * 1000n) : undefined
 }
 
-function toDays(value: unknown): number | undefined {
-  const time = toMicros(typeof value === 'number' && Number.isInteger(value) ? value * MS_PER_DAY : value, false)
-  return time === undefined ? undefined : Math.floor(Number(time / 1000n) / MS_PER_DAY)
+function inRange(micros: bigint | undefined): bigint | undefined {
+  if (micros === undefined) return undefined
+  const ms = floorDiv(micros, 1000n)
+  return ms >= MIN_TIMESTAMP_MS && ms <= MAX_TIMESTAMP_MS ? micros : undefined
 }
 
-function timeOfDay(value: unknown): bigint | undefined {
-  const time = toMicros(typeof value === 'string' ? `1970-01-01T${value}` : value)
+function toDays(value: unknown, schema?: Schema): number | undefined {
+  const isDays = Number.isInteger(value) && integerTimeOf(schema, value) === null
+  const time = toMicros(isDays ? (value as number) * MS_PER_DAY : value, schema, 'timestamp')
+  return time === undefined ? undefined : Number(floorDiv(time, DAY_US))
+}
+
+function timeOfDay(value: unknown, schema?: Schema): bigint | undefined {
+  const time = toMicros(typeof value === 'string' ? `1970-01-01T${value}` : value, schema, 'time')
   return time !== undefined && time >= 0n && time < MS_PER_DAY * 1000 ? time : undefined
 }
 
@@ -110,7 +120,7 @@ const toBuffer = (value: Value): Buffer => Buffer.from(value as Uint8Array)
 const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value))
 
 const timestamp = (isAdjustedToUTC: boolean): Primitive => ({
-  read: (value) => toMicros(value, isAdjustedToUTC),
+  read: (value, schema) => toMicros(value, schema, isAdjustedToUTC ? 'timestamptz' : 'timestamp'),
   parquet: { type: 'INT64', logical_type: { type: 'TIMESTAMP', isAdjustedToUTC, unit: 'MICROS' } },
   avro: { type: 'long', logicalType: 'timestamp-micros', 'adjust-to-utc': isAdjustedToUTC },
   bytes: int64,

@@ -1,4 +1,5 @@
 /** Converts the values of records into rows of a table. */
+import type { Schema } from '../../data/schema.ts'
 import { entriesOf, type Fields, isFields, kindOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import { type Column, childrenOf, type StructType } from './metadata.ts'
@@ -13,23 +14,23 @@ export interface RowOptions {
   readonly onUnknown: (path: string) => void
 }
 
-type Convert = (value: unknown) => unknown
+type Convert = (value: unknown, schema: Schema | undefined) => unknown
 
 /** The returned function throws a DataError on a type mismatch. `size` estimates the row's memory in bytes. */
 export function rowReader(
-  schema: StructType,
+  tableSchema: StructType,
   { ignoresCase, onUnknown }: RowOptions,
-): (value: unknown) => { fields: Fields; size: number } {
+): (value: unknown, schema: Schema | null) => { fields: Fields; size: number } {
   let size = 0
   const keyOf = (name: string): string => (ignoresCase ? name.toLowerCase() : name)
 
   function columnConverter({ type, required }: Pick<Column, 'type' | 'required'>, path: string): Convert {
     const convert = typeConverter(type, path)
     const expected = typeof type === 'string' ? type : type.type
-    return (value) => {
+    return (value, schema) => {
       size += VALUE_BYTES
       if ((value ?? null) === null && !required) return null
-      const converted = (value ?? null) === null ? undefined : convert(value)
+      const converted = (value ?? null) === null ? undefined : convert(value, schema)
       if (converted === undefined) {
         throw new DataError(`${path || 'the value'} (${kindOf(value)}) does not fit the type ${expected} in the table`)
       }
@@ -43,16 +44,26 @@ export function rowReader(
     const below = path === '' ? '' : `${path}.`
     const columns = childrenOf(type)
     const converters = columns.map((column) => columnConverter(column, below + column.name))
-    if (type.type === 'list') return (value) => (Array.isArray(value) ? value.map(converters[0]!) : undefined)
+    if (type.type === 'list')
+      return (value, schema) =>
+        Array.isArray(value) ? value.map((item) => converters[0]!(item, schema?.items)) : undefined
     if (type.type === 'map') {
-      return (value) =>
+      return (value, schema) =>
         isFields(value) || value instanceof Map
-          ? entriesOf(value).map(([key, one]) => ({ key: converters[0]!(key), value: converters[1]!(one) }))
+          ? entriesOf(value).map(([key, one]) => ({
+              key: converters[0]!(key, schema?.keys),
+              value: converters[1]!(one, schema?.values),
+            }))
           : undefined
     }
     const columnIndexes = new Map(columns.map(({ name }, at) => [keyOf(name), at]))
-    return (value) => {
+    return (value, schema) => {
       if (!isFields(value)) return undefined
+      const schemas: Schema[] = []
+      for (const field of schema?.fields ?? []) {
+        const at = columnIndexes.get(keyOf(field.name))
+        if (at !== undefined && (value[field.name] ?? null) !== null) schemas[at] = field.schema
+      }
       const given: unknown[] = []
       for (const [name, one] of Object.entries(value)) {
         if ((one ?? null) === null) continue
@@ -61,14 +72,16 @@ export function rowReader(
         else if (given[at] === undefined) given[at] = one
         else throw new DataError(`two fields belong to the column ${below}${columns[at]!.name}`)
       }
-      return Object.fromEntries(columns.map(({ name }, at) => [name, converters[at]!(given[at])]))
+      return Object.fromEntries(
+        columns.map(({ name }, at) => [name, converters[at]!(given[at], schemas[at] ?? schema?.values)]),
+      )
     }
   }
 
-  const convertRow = columnConverter({ type: schema, required: true }, '')
-  return (value) => {
+  const convertRow = columnConverter({ type: tableSchema, required: true }, '')
+  return (value, schema) => {
     size = 4 * VALUE_BYTES
-    const fields = convertRow(value) as Fields
+    const fields = convertRow(value, schema ?? undefined) as Fields
     return { fields, size }
   }
 }

@@ -1,5 +1,8 @@
+import { parseAvro } from '@ottla/schema/avro'
+import { fromAvro } from '@ottla/schema/type-mapping'
 import { expect, it } from 'vitest'
 import { checkOtherSettings } from '../../config/other-settings.ts'
+import { typedOf } from '../../converters/registry/typed.ts'
 import { optional, struct } from '../../data/schema.ts'
 import { plansFor } from '../../discover/discover.ts'
 import { icebergConfig, otherIcebergSettings } from './config.ts'
@@ -203,4 +206,34 @@ it.each([
   ['boolean', 1],
 ])('the type %s does not take %s', (type, value) => {
   expect(primitiveOf(type).read(value)).toBeUndefined()
+})
+
+it.each([
+  ['MicroTime', 60_000_000, 'time', 60_000_000n],
+  ['NanoTime', 60_000_000, 'time', 60_000n],
+  ['MicroTimestamp', 1_800_000_000_000_001, 'timestamp', 1_800_000_000_000_001n],
+  ['MicroTimestamp', -1, 'date', -1],
+  ['Date', 1, 'timestamptz', 86_400_000_000n],
+  ['NanoTimestamp', 1001, 'timestamptz', undefined],
+  ['MicroTime', 1000, 'timestamp', undefined],
+])('reads the %s %i for a %s column in its own unit', (name, value, type, expected) => {
+  expect(primitiveOf(type).read(value, { type: 'int64', name: `io.debezium.time.${name}` })).toBe(expected)
+})
+
+it("gives Avro's timestamp-micros a timestamp column", async () => {
+  const micros = { type: 'long', logicalType: 'timestamp-micros' }
+  const fields = [
+    { name: 'at', type: ['null', micros] },
+    { name: 'all', type: { type: 'array', items: micros } },
+  ]
+  const { schema } = typedOf(
+    fromAvro(parseAvro(JSON.stringify({ type: 'record', name: 'R', fields })), 100),
+    (one) => one,
+  )
+  const lake = await Lake.start()
+  const task = await lake.task({ 'iceberg.tables.default-partition-by': 'day(at)' })
+  const at = new Date('2026-02-03T04:05:06Z')
+  await task.write([recordOf(0, { at: at.getTime() * 1000, all: [1000] }, schema)])
+  await task.commit()
+  expect(await lake.rows()).toEqual([{ at, all: [new Date(1)] }])
 })

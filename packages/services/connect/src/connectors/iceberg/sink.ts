@@ -52,7 +52,7 @@ export class IcebergTask implements SinkTask {
   /** Serializes writes, commits and revocations. */
   readonly #mutex = new Mutex()
 
-  /** Fails on a wrong address, credentials or table, but not on an unavailable catalog. */
+  /** Rejects with a RetriableError if the catalog is unavailable. */
   static async open(context: Context, openStore: OpenStore): Promise<IcebergTask> {
     const [problem] = Object.entries(validateConfig(context.config, context.props))
     if (problem !== undefined) throw new ConfigError(problem.join(': '))
@@ -61,8 +61,8 @@ export class IcebergTask implements SinkTask {
       await task.#writerContext.catalog.settings()
       for (const [table] of task.#routes) await task.#writerOf(table)
     } catch (error) {
-      if (!(error instanceof RetriableError)) throw error
-      context.reportRetry(error.message)
+      await task.close()
+      throw error
     }
     void task.#commitPeriodically()
     return task
@@ -105,6 +105,10 @@ export class IcebergTask implements SinkTask {
 
   flush(): Promise<readonly TopicOffset[]> {
     return this.#runExclusive(async () => [...this.#committedOffsets.values()])
+  }
+
+  onLogChanged(): Promise<void> {
+    return this.commit()
   }
 
   onPartitionsRevoked(partitions: readonly Omit<TopicOffset, 'offset'>[]): void {

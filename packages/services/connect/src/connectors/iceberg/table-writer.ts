@@ -1,14 +1,14 @@
 /**
  * Writes records to one table, exactly once.
  *
- * Invariant: a partition's buffered rows are contiguous, and start at or before the table's position. Each commit
+ * Invariant: a log's buffered rows are contiguous, and start at or before the table's position. Each commit
  * attempt reloads the table, drops rows below its positions, and requires that the branch has not moved since. It is
  * therefore safe if an earlier attempt succeeded, or if another task holds the same records.
  */
 
 import { backoffMs, type Logger } from '@ottla/base'
 import { type Props, withPrefix } from '../../config/read.ts'
-import type { SinkRecord } from '../../connector.ts'
+import type { SinkContext, SinkRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { pause } from '../../timers.ts'
@@ -19,9 +19,20 @@ import { type DataFile, writeDataFile } from './data-file.ts'
 import { ManifestFormat, type PartitionFile } from './manifests.ts'
 import type { Table, TableSchema } from './metadata.ts'
 import { buildPartitionSpec } from './partitions.ts'
-import { furthest, type Positions, partitionKey, positionsOf, positionsProperty } from './positions.ts'
+import {
+  covers,
+  furthest,
+  logKey,
+  mergePositions,
+  type Positions,
+  partitionKeyOfLog,
+  positionIn,
+  positionsOf,
+  positionsProperty,
+} from './positions.ts'
 import type { Value } from './primitives.ts'
 import { rowReader } from './rows.ts'
+import { findSharedHistory } from './shared-history.ts'
 import { append, expire, maxSnapshotAgeMs } from './snapshots.ts'
 import { inParallel, type OpenStore, Storage } from './storage.ts'
 
@@ -30,7 +41,7 @@ const MAX_WARNINGS = 100
 /** Expiry reads all manifest lists, so it runs only this many times per maximum snapshot age. */
 const EXPIRIES_PER_AGE = 100
 
-export interface WriterContext {
+export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt'> {
   readonly name: string
   readonly config: IcebergConfig
   readonly props: Props
@@ -49,8 +60,10 @@ interface Layout {
 }
 
 interface Row {
+  /** See `logKey`. */
   readonly source: string
   readonly offset: number
+  readonly leaderEpoch: number | undefined
   readonly fields: Fields
   readonly size: number
 }
@@ -75,6 +88,8 @@ export class TableWriter {
   readonly #groups = new Map<string, FileGroup>()
   /** The positions after the buffered rows. */
   readonly #bufferedPositions: Positions = new Map()
+  /** By log: the offset below which the table has the records from another log. */
+  readonly #sharedOffsets = new Map<string, number>()
   readonly #unknownFields = new Set<string>()
   #committedPositions: Positions = new Map()
   #table: Table | null = null
@@ -98,10 +113,16 @@ export class TableWriter {
 
   /** May be called with the same records again after a RetriableError. */
   async add(records: readonly SinkRecord[]): Promise<void> {
-    const failures = await this.#prepareSchema(records.filter((record) => this.#isNew(record)))
+    for (const [source, ofLog] of Map.groupBy(records, logKey)) {
+      if (!this.#sharedOffsets.has(source)) this.#sharedOffsets.set(source, await this.#findSharedOffset(ofLog[0]!))
+      await this.#addFromLog(source, ofLog)
+    }
+  }
+
+  async #addFromLog(source: string, records: readonly SinkRecord[]): Promise<void> {
+    const failures = await this.#prepareSchema(records.filter((record) => this.#isNew(source, record)))
     for (const record of records) {
-      if (!this.#isNew(record)) continue
-      const source = partitionKey(record)
+      if (!this.#isNew(source, record)) continue
       try {
         if (failures.has(record)) throw failures.get(record)!
         if (this.#layout === null) throw new DataError(`no column of ${this.#name} can be inferred from the value`)
@@ -110,14 +131,41 @@ export class TableWriter {
         if (!(error instanceof DataError)) throw error
         await this.#context.reject(record, error)
       }
-      const position = { offset: record.offset + 1, timestamp: record.timestamp }
-      this.#bufferedPositions.set(source, furthest(this.#bufferedPositions.get(source), position))
+      const { offset, timestamp, leaderEpoch } = record
+      const previous = this.#bufferedPositions.get(source)
+      // Fingerprints are costly, and commits happen only between calls.
+      const first = previous?.first ?? { offset, fingerprint: record.fingerprint }
+      const fingerprint = record === records.at(-1) ? record.fingerprint : undefined
+      const position = { offset: offset + 1, timestamp, leaderEpoch, fingerprint, first }
+      this.#bufferedPositions.set(source, furthest(previous, position))
     }
   }
 
-  /** Forgets the rows of these partitions. */
-  drop(sources: ReadonlySet<string>): void {
-    for (const source of sources) this.#bufferedPositions.delete(source)
+  async #findSharedOffset(record: SinkRecord): Promise<number> {
+    const { config, fingerprintAt, logger, name } = this.#context
+    // A connector in another cluster may have committed since the table was loaded.
+    await this.#load()
+    const { endOffset, uncertain } = await findSharedHistory(record, this.#committedPositions, fingerprintAt)
+    if (uncertain === null) return endOffset
+    const problem = `${this.#name} has the records of ${uncertain.log} before offset ${uncertain.endOffset}, and ${logKey(record)} may repeat some of them from offset ${record.offset} on`
+    if (config['ottla.diverged.log.behavior'] === 'fail') {
+      throw new ConfigError(
+        `${problem}. This happens after a restore or a failover. Set ottla.diverged.log.behavior=append to continue. To avoid duplicates, first move the connector's offset to the first record that was produced afterwards`,
+      )
+    }
+    logger.log('warn', 'a table may receive duplicate rows', { connector: name, problem })
+    return endOffset
+  }
+
+  /** Forgets the rows of these partitions. See `partitionKey`. */
+  drop(partitions: ReadonlySet<string>): void {
+    const sources = new Set(
+      [...this.#sharedOffsets.keys()].filter((source) => partitions.has(partitionKeyOfLog(source))),
+    )
+    for (const source of sources) {
+      this.#bufferedPositions.delete(source)
+      this.#sharedOffsets.delete(source)
+    }
     this.#retainRows(({ source }) => !sources.has(source))
   }
 
@@ -137,9 +185,7 @@ export class TableWriter {
       if (await this.#writeFiles()) await this.#load()
       await this.#writeFiles()
       if (this.#groups.size === 0) break
-      const positions = new Map(this.#committedPositions)
-      for (const [source, position] of this.#bufferedPositions)
-        positions.set(source, furthest(positions.get(source), position))
+      const positions = mergePositions(this.#committedPositions, this.#bufferedPositions)
       const properties = { [this.#positionsProperty]: JSON.stringify(Object.fromEntries(positions)) }
       written = []
       const change = { branch: this.#branch, files: this.#files(), properties, nowMs: Date.now(), written }
@@ -155,25 +201,25 @@ export class TableWriter {
     return this.#storage.close()
   }
 
-  #isNew(record: SinkRecord): boolean {
-    const source = partitionKey(record)
+  #isNew(source: string, record: SinkRecord): boolean {
+    if (record.offset < this.#sharedOffsets.get(source)!) return false
     const waiting = this.#bufferedPositions.get(source)
-    const stored = this.#committedPositions.get(source)
+    const stored = positionIn(this.#committedPositions, source)
     const position = waiting === undefined ? stored : furthest(stored, waiting)
-    if (position === undefined || record.offset >= position.offset) return true
+    if (position === undefined || !covers(position, record)) return true
     if (record.timestamp <= position.timestamp) return false
     throw new ConfigError(
       `${this.#name} has the records of ${source} before offset ${position.offset}, but not the one at ${record.offset}. If the topic was created again, give the connector a new name, or remove the property ${this.#positionsProperty} of the table`,
     )
   }
 
-  #addRow(layout: Layout, source: string, { value, offset }: SinkRecord): void {
-    const { fields, size } = layout.read(value)
+  #addRow(layout: Layout, source: string, { value, valueSchema, offset, leaderEpoch }: SinkRecord): void {
+    const { fields, size } = layout.read(value, valueSchema)
     const partition = layout.format.partitioners.map(({ of }) => of(fields))
     const key = layout.key + JSON.stringify(partition.map(keyOf))
     const group = this.#groups.get(key) ?? { layout, partition, rows: [], file: null }
     this.#groups.set(key, group)
-    group.rows.push({ source, offset, fields, size })
+    group.rows.push({ source, offset, leaderEpoch, fields, size })
     group.file = null
     this.bytes += size
   }
@@ -259,8 +305,21 @@ export class TableWriter {
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
     }
     this.#table = table
-    this.#committedPositions = positionsOf(table, this.#positionsProperty)
-    this.#retainRows(({ source, offset }) => offset >= (this.#committedPositions.get(source)?.offset ?? 0))
+    const positions = positionsOf(table, this.#positionsProperty)
+    this.#checkNoCommitLost(positions)
+    this.#committedPositions = positions
+    this.#retainRows((row) => !covers(positionIn(this.#committedPositions, row.source), row))
+  }
+
+  /** Positions never move back, unless the catalog has accepted two conflicting commits, or was itself restored. */
+  #checkNoCommitLost(current: Positions): void {
+    for (const source of this.#bufferedPositions.keys()) {
+      const position = positionIn(current, source) ?? { offset: 0 }
+      if (!covers(this.#committedPositions.get(source), position)) continue
+      throw new ConfigError(
+        `${this.#name} has lost committed rows of ${source} from offset ${position.offset} on. Reset the connector's offsets to write them again. If the catalog does not reject conflicting commits, set tasks.max=1`,
+      )
+    }
   }
 
   #warnUnknownField(field: string): void {

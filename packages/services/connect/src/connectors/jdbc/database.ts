@@ -70,6 +70,8 @@ export interface Page {
 export interface Database {
   /** Whether column names are case-insensitive. If not, unquoted names are folded to lower case. */
   readonly ignoresCase: boolean
+  /** The suffix that makes a SELECT lock its rows, and read their latest version rather than a snapshot. */
+  readonly rowLock: string
   /** Parameters are `$1`, `$2` and so on. */
   query(sql: string, values?: readonly unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>
   /** Reads a large result in parts of `size` rows. */
@@ -108,7 +110,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   ),
   'connection.user': string('The user name.', { default: null }),
   'connection.password': password('The password of the user.', { default: null }),
-  'max.retries': int('The number of retries if the database cannot be reached.', { default: 10 }),
+  'max.retries': int('The number of retries if the database cannot be reached. -1: no limit.', { default: -1 }),
   'retry.backoff.ms': int('The backoff before a retry.', { default: 3000 }),
 }
 

@@ -39,7 +39,7 @@ const definition = {
   'use.time.zone': timeZone('The time zone in which a moment is written into a column that has none.'),
   'database.time_zone': timeZone('The legacy name of use.time.zone.'),
   'batch.size': { ...sinkConfig['batch.size'], default: 500 },
-  'flush.max.retries': int(connectionConfig['max.retries'].doc, { default: 5 }),
+  'flush.max.retries': connectionConfig['max.retries'],
   'flush.retry.delay.ms': int(connectionConfig['retry.backoff.ms'].doc, { default: 1000 }),
 }
 
@@ -62,6 +62,7 @@ export const debeziumJdbcSink: Connector = sinkConnector({
         'retry.backoff.ms': config['flush.retry.delay.ms'],
       },
       mode: config['insert.mode'],
+      hasOffsetKeys: config['primary.key.mode'] === 'kafka',
       batchSize: config['batch.size'],
       mayCreate: isEvolved,
       mayEvolve: isEvolved,

@@ -63,6 +63,7 @@ const RETRIABLE_STATES = ['08', '40', '70100']
 const SESSION_SETUP_SQL = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
 
 export class MySql implements Database {
+  readonly rowLock = ' FOR UPDATE'
   readonly ignoresCase = true
   readonly #url: URL
   readonly #user: string | null

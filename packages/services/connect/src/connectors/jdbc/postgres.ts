@@ -63,6 +63,7 @@ WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY at
 const RAW_ROWS = { rowMode: 'array', types: { getTypeParser: () => (text: string) => text } } as const
 
 export class Postgres implements Database {
+  readonly rowLock = ' FOR UPDATE'
   readonly ignoresCase = false
   readonly #url: string
   /** JDBC's name for the search path. */

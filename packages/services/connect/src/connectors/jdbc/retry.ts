@@ -6,9 +6,13 @@ interface Context extends Pick<TaskContext<never>, 'signal' | 'reportRetry'> {
   readonly config: ConnectionConfig
 }
 
+export function retryLimit({ 'max.retries': limit }: ConnectionConfig): number {
+  return limit < 0 ? Infinity : limit
+}
+
 /** Retries `work` on a new connection after transient failures. */
 export async function withRetries<T>(database: Database, context: Context, work: () => Promise<T>): Promise<T> {
-  for (let retriesLeft = context.config['max.retries']; ; retriesLeft--) {
+  for (let retriesLeft = retryLimit(context.config); ; retriesLeft--) {
     try {
       const result = await work()
       context.reportRetry(null)

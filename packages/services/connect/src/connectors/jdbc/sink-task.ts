@@ -1,8 +1,10 @@
 /** The task shared by both JDBC sinks, which differ only in how they convert records to rows. */
 import type { SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
-import { DataError } from '../../errors.ts'
+import { DataError, RetriableError } from '../../errors.ts'
+import { inBatches } from '../batches.ts'
 import { type ConnectionConfig, type Database, openDatabase } from './database.ts'
-import { withRetries } from './retry.ts'
+import { isReplayedRow } from './offset-keys.ts'
+import { backOffOrThrow, retryLimit, withRetries } from './retry.ts'
 import type { SinkRow } from './sink-row.ts'
 import { statementOf } from './sink-sql.ts'
 import { type TableRules, Tables } from './tables.ts'
@@ -10,6 +12,8 @@ import { type TableRules, Tables } from './tables.ts'
 export interface SinkPlan extends TableRules {
   readonly connection: ConnectionConfig
   readonly mode: string
+  /** Whether the primary key consists of topic, partition and offset. */
+  readonly hasOffsetKeys: boolean
   readonly batchSize: number
   /** null if the record changes no row. Throws a DataError if the record does not fit the settings. */
   readonly rowOf: (record: SinkRecord) => SinkRow | null
@@ -48,23 +52,32 @@ export async function openSink(
       const row = await tables.prepare(entry.row)
       if (row !== null) writable.push({ ...entry, row })
     }
-    await transact(database, plan.mode, writable, reject)
+    await transact(database, plan, writable, reject)
   }
   // Fail at startup on a wrong password, rather than at the first record.
   await withRetries(database, context, () => database.query('SELECT 1'))
+  let failures = 0
   return {
-    write: async (records) => {
-      for (let at = 0; at < records.length; at += plan.batchSize) {
-        const entries = await entriesOf(records.slice(at, at + plan.batchSize))
-        await withRetries(database, context, () => store(entries))
+    write: inBatches(plan.batchSize, async (records) => {
+      const entries = await entriesOf(records)
+      try {
+        await store(entries)
+        failures = 0
+      } catch (error) {
+        await backOffOrThrow(error, database, context, retryLimit(plan.connection) - failures++)
+        // The worker retries, so that it can give up the partition during an outage.
+        throw new RetriableError((error as Error).message, { cause: error })
       }
-    },
+    }),
     close: () => database.close(),
   }
 }
 
 /** Writes all records in one transaction. After a data error, a second pass isolates and rejects the bad records. */
-async function transact(database: Database, mode: string, entries: readonly Entry[], reject: Reject): Promise<void> {
+async function transact(database: Database, plan: SinkPlan, entries: readonly Entry[], reject: Reject): Promise<void> {
+  // An upsert would silently replace the row of another record with the same offset.
+  const checksReplays = plan.hasOffsetKeys && plan.mode !== 'update'
+  const mode = checksReplays ? 'insert' : plan.mode
   const write = ({ row }: Entry): Promise<void> => database.write(...statementOf(database, mode, row))
   try {
     await inTransaction(database, async () => {
@@ -73,7 +86,18 @@ async function transact(database: Database, mode: string, entries: readonly Entr
   } catch (error) {
     if (database.failure(error) !== 'record') throw error
     await inTransaction(database, async () => {
-      for (const entry of entries) await writeOrReject(database, () => write(entry), entry.record, reject)
+      for (const entry of entries) {
+        const isReplay = async (): Promise<boolean> =>
+          checksReplays && entry.row.nonKeyCells !== null && (await isReplayedRow(database, entry.row))
+        const writeOnce = async (): Promise<void> => {
+          if (!(await isReplay())) await write(entry)
+        }
+        // Another cluster may take the key between the check and the insert. A second attempt then sees its row.
+        let refusal = await tryWrite(database, writeOnce)
+        if (refusal !== null && checksReplays) refusal = await tryWrite(database, writeOnce)
+        // If the connector does not tolerate errors, this throws, and nothing of the transaction is stored.
+        if (refusal !== null) await reject(entry.record, refusal)
+      }
     })
   }
 }
@@ -90,20 +114,17 @@ async function inTransaction(database: Database, work: () => Promise<void>): Pro
   }
 }
 
-/** If the connector does not tolerate errors, `reject` throws, and nothing of the transaction is stored. */
-async function writeOrReject(
-  database: Database,
-  write: () => Promise<void>,
-  record: SinkRecord,
-  reject: Reject,
-): Promise<void> {
+/** Resolves to the error if the database refuses the record. The transaction remains usable. */
+async function tryWrite(database: Database, write: () => Promise<void>): Promise<Error | null> {
+  let refusal: Error | null = null
   await database.query('SAVEPOINT record')
   try {
     await write()
   } catch (error) {
     if (database.failure(error) !== 'record') throw error
     await database.query('ROLLBACK TO SAVEPOINT record')
-    await reject(record, error as Error)
+    refusal = error as Error
   }
   await database.query('RELEASE SAVEPOINT record')
+  return refusal
 }

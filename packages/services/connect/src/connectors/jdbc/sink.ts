@@ -23,6 +23,7 @@ export const jdbcSink: Connector = sinkConnector({
     const plan = {
       connection: config,
       mode: config['insert.mode'],
+      hasOffsetKeys: config['pk.mode'] === 'kafka',
       batchSize: config['batch.size'],
       mayCreate: config['auto.create'],
       mayEvolve: config['auto.evolve'],

@@ -4,7 +4,7 @@ import { type Connector, type SourceContext, sourceConnector } from '../../conne
 import { pause } from '../../timers.ts'
 import { type Database, openDatabase } from './database.ts'
 import { otherSourceSettings } from './other-settings.ts'
-import { backOffOrThrow } from './retry.ts'
+import { backOffOrThrow, retryLimit } from './retry.ts'
 import { queryOf, sourceConfig, validateSourceConfig } from './source-config.ts'
 import { namesOf, selectTables } from './source-tables.ts'
 import { TableQuerier } from './table-querier.ts'
@@ -26,11 +26,11 @@ export const jdbcSource: Connector = sourceConnector({
     const database = await openDatabase(config)
     const monitor = new TableMonitor(context, database)
     try {
-      for (let retriesLeft = config['max.retries']; !signal.aborted; ) {
+      for (let retriesLeft = retryLimit(config); !signal.aborted; ) {
         try {
           const current = await monitor.current()
           for (const querier of current) yield* querier.read()
-          retriesLeft = config['max.retries']
+          retriesLeft = retryLimit(config)
           context.reportRetry(current.length === 0 ? 'the settings match no table' : null)
         } catch (error) {
           if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped()))

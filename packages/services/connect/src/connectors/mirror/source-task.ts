@@ -1,10 +1,11 @@
 /** A task of MirrorSourceConnector: reads its partitions, and hands their records to the worker as they are. */
-import { backoffMs, sleep } from '@ottla/base'
+import { backoffMs, compareLogs, describeLogMismatch, type LogIdentity, sleep } from '@ottla/base'
 import { type Kafka, KafkaError, partial, type TopicPartition } from '@ottla/client'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceContext, SourceProgress } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
+import { fingerprintAt, fingerprintOf } from '../../fingerprint.ts'
 import type { RawRecords, ReadContext } from '../../worker/cluster-source.ts'
 import { chunksOf, MAX_CHUNK_BYTES, type PartitionBatch } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
@@ -13,6 +14,7 @@ import { offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf, OffsetSyncWriter } from './offset-syncs.ts'
 import { assignedItems } from './scheduling.ts'
 import type { CopyConfig } from './settings.ts'
+import { readSourcePosition, type SourcePosition, writeSourcePosition } from './source-position.ts'
 
 export const ASSIGNED_PARTITIONS_CONFIG = 'task.assigned.partitions'
 /** A partition that cannot be read is tried again after this time. */
@@ -24,8 +26,8 @@ type Chunk = readonly (RawRecords | SourceProgress)[]
 interface PartitionState extends TopicPartition {
   /** The source partition under which Apache Kafka stores the offset of the last copied record. */
   readonly source: Fields
-  /** The offset of the next record. null if nothing was copied yet. */
-  next: number | null
+  /** null if nothing was copied yet. */
+  position: SourcePosition | null
 }
 
 export async function* copy(context: Context): AsyncIterable<Chunk> {
@@ -89,16 +91,17 @@ class MirrorSourceTask {
       const dash = key.lastIndexOf('-')
       const from = { topic: key.slice(0, dash), partition: Number(key.slice(dash + 1)) }
       const source = { cluster: context.config['source.cluster.alias'], partition: from.partition, topic: from.topic }
-      const last = Number(context.offsetOf(source)?.['offset'] ?? -1)
-      this.#states.set(key, { ...from, source, next: last < 0 ? null : last + 1 })
+      this.#states.set(key, { ...from, source, position: readSourcePosition(from.partition, context.offsetOf(source)) })
     }
   }
 
   /** Resolves to the readable partitions, and to reports of records that were deleted before being copied. */
   async findStarts(): Promise<[PartitionState[], Chunk]> {
-    const { logger, reportRetry } = this.#context
+    const { reportRetry } = this.#context
     const { offsets } = await this.#clusters.admin('source')
     const all = Array.from(this.#states.values(), ({ topic, partition }) => ({ topic, partition }))
+    // The ids are read first. If a topic is recreated afterwards, its first batch reveals that.
+    const logs = await this.#identifyLogs()
     const starts = await partial(offsets.list(all, 'start', this.#clusters.call))
     const ends = await partial(offsets.list(all, 'end', this.#clusters.call))
     const [failure] = [...starts.failed.values(), ...ends.failed.values()]
@@ -109,24 +112,61 @@ class MirrorSourceTask {
     for (const { offset: start, ...from } of starts.succeeded) {
       const state = this.#states.get(keyOf(from))!
       const end = endOf.get(keyOf(from))
-      if (end === undefined) continue
-      if (state.next === null && autoOffsetReset === 'none')
+      const log = logs.get(keyOf(from))
+      if (end === undefined || log === undefined) continue
+      if (state.position !== null) state.position = await this.#resume(state.topic, state.position, log, start, end)
+      else if (autoOffsetReset === 'latest') state.position = { ...log, offset: end }
+      else if (autoOffsetReset === 'none')
         throw new ConfigError(`${keyOf(from)} has no stored offset, and auto.offset.reset is none`)
-      if (state.next === null && autoOffsetReset === 'latest') state.next = end
-      if (state.next !== null && state.next > end) {
-        const about = { topic: from.topic, partition: from.partition, copiedTo: state.next, end }
-        logger.log('warn', 'a partition of the source ends before the copy, so it is copied from its start', about)
-        state.next = start
-      }
-      if ((state.next ?? 0) < start) gaps.push(...this.#reportLoss(state, start))
-      state.next = Math.max(state.next ?? 0, start)
+      if ((state.position?.offset ?? 0) < start) gaps.push(...this.#reportLoss(state, log, start))
+      if (state.position === null || state.position.offset < start) state.position = { ...log, offset: start }
       states.push(state)
     }
     return [states, gaps]
   }
 
+  async #identifyLogs(): Promise<Map<string, LogIdentity>> {
+    const { engine } = await this.#clusters.kafka('source', 'consumer')
+    await engine.refresh(Array.from(this.#states.values(), ({ topic }) => topic))
+    const logs = new Map<string, LogIdentity>()
+    for (const [key, { topic, partition }] of this.#states) {
+      const topicId = engine.metadata.topic(topic)?.id
+      if (topicId !== undefined) logs.set(key, { clusterId: engine.metadata.clusterId, topicId, partition })
+    }
+    return logs
+  }
+
+  /** Translates a stored position to the current log. When in doubt, records are copied twice rather than skipped. */
+  async #resume(
+    topic: string,
+    stored: SourcePosition,
+    log: LogIdentity,
+    start: number,
+    end: number,
+  ): Promise<SourcePosition> {
+    const { logger, signal } = this.#context
+    const { partition, offset, fingerprint } = stored
+    const mismatch = describeLogMismatch(topic, stored, log)
+    if (mismatch === null && offset <= end) return { ...stored, ...log }
+    // A restored or promoted log continues the old one if it has the last copied record. Its epochs are its own.
+    const source = await this.#clusters.kafka('source', 'consumer')
+    if (offset > 0 && (await fingerprintAt(source, { topic, partition, offset: offset - 1 }, signal)) === fingerprint)
+      return { ...stored, ...log, leaderEpoch: -1 }
+    const reason = mismatch ?? 'it ends before the copy'
+    logger.log('warn', 'a partition of the source is copied from its start', {
+      topic,
+      partition,
+      reason,
+      copiedTo: offset,
+      end,
+    })
+    // Whatever a recreated topic has already deleted was never copied, and is reported as lost.
+    return { ...log, offset: compareLogs(stored, log) === 'recreated-topic' ? 0 : start }
+  }
+
   /** The report is committed with the offset after the gap, so exactly-once also applies to it. */
-  #reportLoss({ topic, partition, source, next }: PartitionState, start: number): Chunk {
+  #reportLoss({ topic, partition, source, position }: PartitionState, log: LogIdentity, start: number): Chunk {
+    const next = position?.offset ?? null
     const { config, logger, kafka } = this.#context
     const cluster = config['source.cluster.alias']
     const reports = config['ottla.lost.records.topic']
@@ -141,7 +181,7 @@ class MirrorSourceTask {
       count: start - (next ?? 0),
     }
     logger.log('error', 'the source has deleted records before they were copied', lost)
-    const progress = { source, offset: { offset: start - 1 } }
+    const progress = { source, offset: writeSourcePosition({ ...log, offset: start }) }
     if (reports === null) return [progress]
     const key = Buffer.from(cluster)
     const value = Buffer.from(JSON.stringify(lost))
@@ -154,12 +194,22 @@ class MirrorSourceTask {
     const { signal, kafka } = this.#context
     const options = { ...this.#clusters.fetchOptions('source'), autoOffsetReset: 'none', isTraced: false } as const
     await using consumer = source.consumer({ ...options, bufferBytes: 4 * MAX_CHUNK_BYTES })
-    consumer.assign(states.map(({ topic, partition, next }) => ({ topic, partition, offset: next! })))
+    consumer.assign(states.map(({ topic, partition }) => ({ topic, partition })))
+    for (const { topic, position } of states) consumer.seekToPosition(topic, position!)
     const stop = (): void => consumer.stop()
     const timer = states.length < this.#states.size ? kafka.engine.world.clock.schedule(RETRY_BACKOFF_MS, stop) : null
     signal.addEventListener('abort', stop)
     if (signal.aborted) stop()
-    const run: Parameters<typeof chunksOf>[1] = (add) => consumer.run({ eachBatch: ({ records }) => add(records) })
+    const run: Parameters<typeof chunksOf>[1] = (add) =>
+      consumer.run({
+        eachBatch: (batch) => {
+          const { position } = this.#states.get(keyOf(batch))!
+          // After a change of the log, `findStarts` decides where to continue.
+          if (describeLogMismatch(batch.topic, position!, batch.log) === null) return add(batch.records)
+          stop()
+          return undefined
+        },
+      })
     try {
       for await (const chunk of chunksOf(kafka.engine.world.clock, run, stop))
         yield chunk.map((one) => this.#toRawRecords(one))
@@ -172,13 +222,14 @@ class MirrorSourceTask {
   #toRawRecords({ records, bytes }: PartitionBatch): RawRecords {
     const last = records.at(-1)!
     const state = this.#states.get(keyOf(last))!
-    const [topic, { offset }] = [remoteName(this.#context.config, last.topic), last]
-    state.next = offset + 1
+    const topic = remoteName(this.#context.config, last.topic)
+    const { offset, leaderEpoch } = last
+    state.position = { ...state.position!, offset: offset + 1, leaderEpoch, fingerprint: fingerprintOf(last) }
     const onAcknowledged: RawRecords['onAcknowledged'] = (copied, metadata) => {
       // A transformation may have sent the record elsewhere.
       if (metadata[0]!.topic === topic && metadata[0]!.partition === state.partition)
         this.#syncs?.add(state, copied, metadata)
     }
-    return { topic, records, bytes, source: state.source, offset: { offset }, onAcknowledged }
+    return { topic, records, bytes, source: state.source, offset: writeSourcePosition(state.position), onAcknowledged }
   }
 }

@@ -65,7 +65,9 @@ it('runs on any worker, with transformations, and follows topics, partitions and
   await vi.waitFor(async () => expect(await own()).toEqual(['segment.ms=999999']), WAIT)
   await vi.waitFor(async () => {
     const partition = { cluster: 'A', partition: 1, topic: 'orders' }
-    expect((await ask('GET', '/connectors/m/offsets'))[1]).toEqual({ offsets: [{ partition, offset: { offset: 0 } }] })
+    expect((await ask('GET', '/connectors/m/offsets'))[1]).toMatchObject({
+      offsets: [{ partition, offset: { offset: 0 } }],
+    })
   }, WAIT)
   await using consumer = kafka.consumer({ topics: ['A.orders'], autoOffsetReset: 'earliest' })
   const { value: record } = await consumer[Symbol.asyncIterator]().next()

@@ -4,74 +4,98 @@ import { randomUUID } from 'node:crypto'
 import { Decimal } from '@ottla/base'
 import type { AnyBulkWriteOperation, Document } from 'mongodb'
 import type { SinkRecord } from '../../connector.ts'
-import { fieldOf, LogicalType, type Schema } from '../../data/schema.ts'
-import { entriesOf, isFields, kindOf } from '../../data/values.ts'
+import { LogicalType, type Schema } from '../../data/schema.ts'
+import { entriesOf, isFields, kindOf, msOf, valueOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
+import { type BsonDocument, decodeDocument, isDocument } from './bson.ts'
 import type { Driver } from './connection.ts'
-import { parseDocuments } from './json.ts'
+import { parseDocuments } from './parse-json.ts'
 import { type MongoSinkConfig, strategyOf } from './sink-config.ts'
 
 export type Write = AnyBulkWriteOperation
 
+/** A document whose id is derived from its offset. It must not replace another one, because offsets can be reused. */
+export interface OffsetInsert {
+  readonly id: string
+  readonly fields: BsonDocument
+  readonly hasTimestamps: boolean
+}
+
 /** null if the record changes nothing. */
-export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRecord): Write | null {
-  const key = (): Document => documentOf(driver, record.key, record.keySchema, 'key')
+export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRecord): Write | OffsetInsert | null {
+  const key = (): BsonDocument => documentOf(driver, record.key, record.keySchema, 'key')
   const isEvent = config['change.data.capture.handler'] !== ''
+  const idStrategy = strategyOf(config['document.id.strategy'])
   if (record.value === null) {
     if (isEvent || !config['delete.on.null.values']) return null
     const whole = key()
-    const isWhole = strategyOf(config['document.id.strategy']) === 'FullKey' || !('_id' in whole)
-    return { deleteOne: { filter: equalityFilter({ _id: isWhole ? whole : (whole['_id'] as unknown) }) } }
+    const id = idStrategy === 'FullKey' || !whole.has('_id') ? whole : whole.get('_id')
+    return { deleteOne: { filter: equalityFilter([['_id', id]]) } }
   }
   const value = documentOf(driver, record.value, record.valueSchema, 'value')
   if (isEvent) return writeOfEvent(value)
-  const { _id: given, ...fields } = value
-  const isKept = given !== undefined && !config['document.id.strategy.overwrite.existing']
-  const _id: unknown = isKept ? given : idOf(driver, config, record, key, value)
-  const filter = equalityFilter({ _id })
-  const document: Document = { _id, ...fields }
-  switch (strategyOf(config['writemodel.strategy'])) {
+  const fields = new Map([...value].filter(([name]) => name !== '_id'))
+  const isKept = value.has('_id') && !config['document.id.strategy.overwrite.existing']
+  const id = isKept ? value.get('_id') : idOf(driver, config, record, key, value)
+  const model = strategyOf(config['writemodel.strategy'])
+  if (!isKept && idStrategy === 'KafkaMetaData' && model !== 'ReplaceOneBusinessKey')
+    return { id: id as string, fields, hasTimestamps: model === 'UpdateOneTimestamps' }
+  return writeByModel(model, id, fields)
+}
+
+function writeByModel(model: string, id: unknown, fields: BsonDocument): Write {
+  const filter = equalityFilter([['_id', id]])
+  const document = new Map([['_id', id], ...fields])
+  switch (model) {
     case 'InsertOneDefault':
-      return { insertOne: { document } }
+      return { insertOne: { document: id === null ? fields : document } }
     case 'UpdateOneDefault':
       return { updateOne: { filter, update: { $set: fields }, upsert: true } }
     case 'UpdateOneTimestamps': {
       const now = new Date()
-      return {
-        updateOne: {
-          filter,
-          update: { $set: { ...fields, _modifiedTS: now }, $setOnInsert: { _insertedTS: now } },
-          upsert: true,
-        },
-      }
+      const update = { $set: new Map([...fields, ['_modifiedTS', now]]), $setOnInsert: { _insertedTS: now } }
+      return { updateOne: { filter, update, upsert: true } }
     }
     case 'ReplaceOneBusinessKey':
-      if (!isFields(_id) || _id instanceof driver.BSON.BSONValue) {
+      if (!isDocument(id) || id.size === 0) {
         throw new DataError(
           'ReplaceOneBusinessKeyStrategy needs an id with fields. Use PartialValueStrategy, and set document.id.strategy.overwrite.existing',
         )
       }
-      return { replaceOne: { filter: equalityFilter(_id), replacement: fields, upsert: true } }
+      return replace(equalityFilter(id), fields)
     default:
-      return { replaceOne: { filter, replacement: document, upsert: true } }
+      return replace(filter, document)
   }
 }
 
-/** Prevents a record from injecting operators such as `$ne` into a filter. */
-function equalityFilter(fields: Document): Document {
-  return Object.fromEntries(Object.entries(fields).map(([name, value]: [string, unknown]) => [name, { $eq: value }]))
+/** The server would execute a replacement that begins with an operator such as `$inc`. */
+function replace(filter: Document, replacement: BsonDocument): Write {
+  const [first = ''] = replacement.keys()
+  if (first.startsWith('$')) throw new DataError('the first field of a document cannot begin with $')
+  return { replaceOne: { filter, replacement, upsert: true } }
+}
+
+/** Prevents a record from injecting operators such as `$ne` or `$expr` into a filter. */
+function equalityFilter(fields: Iterable<readonly [string, unknown]>): Document {
+  const filter = new Map<string, unknown>()
+  for (const [name, value] of fields) {
+    if (name.startsWith('$')) throw new DataError('a field of an id cannot begin with $')
+    filter.set(name, { $eq: value })
+  }
+  return filter
 }
 
 function idOf(
   driver: Driver,
   config: MongoSinkConfig,
   record: SinkRecord,
-  key: () => Document,
-  value: Document,
+  key: () => BsonDocument,
+  value: BsonDocument,
 ): unknown {
-  const provided = ({ _id }: Document, part: string): unknown => {
-    if ((_id ?? null) === null) throw new DataError(`document.id.strategy needs the field _id in the ${part}`)
-    return _id
+  const provided = (document: BsonDocument, part: string): unknown => {
+    const id = document.get('_id') ?? null
+    if (id === null) throw new DataError(`document.id.strategy needs the field _id in the ${part}`)
+    return id
   }
   switch (strategyOf(config['document.id.strategy'])) {
     case 'Uuid':
@@ -87,10 +111,10 @@ function idOf(
     case 'PartialValue': {
       const names = config['document.id.strategy.partial.value.projection.list']
       const isAllowed = config['document.id.strategy.partial.value.projection.type'].toLowerCase() === 'allowlist'
-      const fields = Object.entries(value).filter(([name]) => names.includes(name) === isAllowed)
+      const fields = [...value].filter(([name]) => names.includes(name) === isAllowed)
       // An empty filter would match any document.
       if (fields.length === 0) throw new DataError('the value has none of the fields of its id')
-      return Object.fromEntries(fields)
+      return new Map(fields)
     }
     default:
       return new driver.ObjectId()
@@ -99,26 +123,34 @@ function idOf(
 
 interface Event {
   readonly operationType?: string
-  readonly documentKey: Document
-  readonly fullDocument?: Document | null
-  readonly updateDescription: {
-    readonly updatedFields: Document
-    readonly removedFields: readonly string[]
-    readonly truncatedArrays?: readonly unknown[]
-  }
+  readonly documentKey?: unknown
+  readonly fullDocument?: unknown
+  readonly updateDescription?: unknown
+}
+
+interface UpdateDescription {
+  readonly updatedFields?: BsonDocument
+  readonly removedFields?: readonly string[]
+  readonly truncatedArrays?: readonly unknown[]
 }
 
 /** Replays a change stream event from another collection. */
-function writeOfEvent(event: Document): Write | null {
-  const { operationType, documentKey, fullDocument, updateDescription } = event as Event
+function writeOfEvent(event: BsonDocument): Write | null {
+  const { operationType, documentKey, fullDocument, updateDescription }: Event = Object.fromEntries(event)
   if (operationType === undefined)
     throw new DataError('the value is not an event of a change stream, because it has no operationType')
   if (!['insert', 'replace', 'update', 'delete'].includes(operationType)) return null
-  if (!('_id' in documentKey)) throw new DataError('the event has no documentKey with an _id')
+  if (!isDocument(documentKey) || !documentKey.has('_id'))
+    throw new DataError('the event has no documentKey with an _id')
   const filter = equalityFilter(documentKey)
   if (operationType === 'delete') return { deleteOne: { filter } }
-  if (isFields(fullDocument)) return { replaceOne: { filter, replacement: fullDocument, upsert: true } }
-  const { updatedFields, removedFields, truncatedArrays = [] } = updateDescription
+  if (isDocument(fullDocument)) return replace(filter, fullDocument)
+  if (!isDocument(updateDescription)) throw new DataError('the event has neither fullDocument nor updateDescription')
+  const {
+    updatedFields = new Map(),
+    removedFields = [],
+    truncatedArrays = [],
+  }: UpdateDescription = Object.fromEntries(updateDescription)
   if (truncatedArrays.length > 0) {
     throw new DataError(
       'the update has shortened an array. Set change.stream.full.document=updateLookup for the source',
@@ -127,17 +159,21 @@ function writeOfEvent(event: Document): Write | null {
   return {
     updateOne: {
       filter,
-      update: { $set: updatedFields, $unset: Object.fromEntries(removedFields.map((name) => [name, ''])) },
+      update: { $set: updatedFields, $unset: new Map(removedFields.map((name) => [name, ''])) },
     },
   }
 }
 
 /** A string is JSON, and bytes are BSON. */
-function documentOf(driver: Driver, value: unknown, schema: Schema | null, part: string): Document {
-  if (value instanceof Uint8Array) return driver.BSON.deserialize(value, { promoteValues: false, bsonRegExp: true })
+function documentOf(driver: Driver, value: unknown, schema: Schema | null, part: string): BsonDocument {
+  if (value instanceof Uint8Array) {
+    // This validates the untrusted bytes.
+    driver.BSON.deserialize(value, { bsonRegExp: true })
+    return decodeDocument(driver, value)
+  }
   const document =
     typeof value === 'string' ? parseDocuments(driver, value) : bsonOf(driver, value, schema ?? undefined)
-  if (isFields(document) && !(document instanceof driver.BSON.BSONValue)) return document
+  if (isDocument(document)) return document
   throw new DataError(
     `the ${part} must have fields, but it is ${kindOf(value)}. The transformation HoistField puts it into a field`,
   )
@@ -147,19 +183,25 @@ function bsonOf(driver: Driver, value: unknown, schema: Schema | undefined): unk
   if ((value ?? null) === null) return null
   if (schema?.name === LogicalType.decimal || value instanceof Decimal)
     return driver.Decimal128.fromString(String(value as string))
-  if (typeof value === 'bigint') return driver.Long.fromBigInt(value)
-  if (typeof value === 'number') {
-    const type = schema?.type ?? (Number.isSafeInteger(value) ? 'int64' : 'double')
-    return type === 'int64'
-      ? driver.Long.fromNumber(value)
-      : type.startsWith('int')
-        ? new driver.Int32(value)
-        : new driver.Double(value)
-  }
+  if (typeof value === 'bigint' || typeof value === 'number') return numberOf(driver, value, schema)
+  if (value instanceof Date) return new Date(msOf('MongoDB', value))
   if (Array.isArray(value)) return value.map((item) => bsonOf(driver, item, schema?.items))
   if (!isFields(value) && !(value instanceof Map)) return value
-  const inner = (name: string): Schema | undefined => schema?.values ?? (schema && fieldOf(schema, name)?.schema)
-  return Object.fromEntries(
-    entriesOf(value).map(([name, one]) => [String(name), bsonOf(driver, one, inner(String(name)))]),
-  )
+  if (schema?.fields !== undefined && isFields(value))
+    return new Map(
+      schema.fields.map(({ name, schema: inner }) => [name, bsonOf(driver, valueOf(value, name, inner, false), inner)]),
+    )
+  return new Map(entriesOf(value).map(([name, one]) => [String(name), bsonOf(driver, one, schema?.values)]))
+}
+
+function numberOf(
+  { Decimal128, Double, Int32, Long }: Driver,
+  value: number | bigint,
+  schema: Schema | undefined,
+): unknown {
+  if (typeof value === 'bigint')
+    return BigInt.asIntN(64, value) === value ? Long.fromBigInt(value) : Decimal128.fromString(String(value))
+  const type = schema?.type ?? (Number.isSafeInteger(value) ? 'int64' : 'double')
+  if (type === 'int64') return Long.fromNumber(value)
+  return type.startsWith('int') ? new Int32(value) : new Double(value)
 }

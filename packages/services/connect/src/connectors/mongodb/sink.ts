@@ -1,19 +1,14 @@
 /** Stores records as documents in MongoDB. Accepts the settings of MongoDB's own connector. */
 
-import type { Collection, WriteError } from 'mongodb'
-import { type Connector, type SinkContext, type SinkRecord, sinkConnector } from '../../connector.ts'
-import { RetriableError } from '../../errors.ts'
+import { type Connector, sinkConnector } from '../../connector.ts'
+import { DataError, RetriableError } from '../../errors.ts'
+import { CollectionWriter, type Planned } from './collection-writer.ts'
 import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
 import { otherMongoSinkSettings, validateTolerance } from './other-settings.ts'
 import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
-import { type Write, writeOf } from './sink-writes.ts'
+import { type OffsetInsert, type Write, writeOf } from './sink-writes.ts'
 
-type Reject = SinkContext<typeof mongoSinkConfig>['reject']
-
-interface PlannedWrite {
-  readonly record: SinkRecord
-  readonly write: Write
-}
+const MAX_DOCUMENT_BYTES = 16 * 2 ** 20
 
 export const mongoSink: Connector = sinkConnector({
   class: 'com.mongodb.kafka.connect.MongoSinkConnector',
@@ -24,20 +19,41 @@ export const mongoSink: Connector = sinkConnector({
   open: async ({ config, props, reject }) => {
     const driver = await loadDriver()
     const client = createClient(driver, config['connection.uri'])
+    // Report a wrong address or password at startup, rather than at the first record.
+    await client.connect().catch(async (error: unknown) => {
+      await client.close()
+      throw connectorErrorOf(driver, error)
+    })
     return {
       write: async (all) => {
         for (const [topic, records] of Map.groupBy(all, (record) => record.topic)) {
           const own = configOfTopic(props, topic)
-          const planned: PlannedWrite[] = []
+          const inserts: Planned<OffsetInsert>[] = []
+          const writes: Planned<Write>[] = []
           for (const record of records) {
             try {
               const write = writeOf(driver, own, record)
-              if (write !== null) planned.push({ record, write })
+              if (write === null) continue
+              // Otherwise a document that cannot be serialized would fail its whole batch.
+              if (driver.BSON.serialize(write).length >= MAX_DOCUMENT_BYTES)
+                throw new DataError('the document is larger than 16 MiB')
+              if ('id' in write) inserts.push({ record, write })
+              else writes.push({ record, write })
             } catch (error) {
               await reject(record, error as Error)
             }
           }
-          await writeAll(driver, client.db(own.database).collection(own.collection || topic), planned, reject)
+          const writer = new CollectionWriter(
+            driver,
+            client.db(own.database).collection(own.collection || topic),
+            reject,
+          )
+          try {
+            await writer.insert(inserts)
+            await writer.write(writes)
+          } catch (error) {
+            throw connectorErrorOf(driver, error)
+          }
         }
       },
       close: () => client.close(),
@@ -45,24 +61,7 @@ export const mongoSink: Connector = sinkConnector({
   },
 })
 
-/** The server writes in order, and stops at the first document that it refuses. */
-async function writeAll(
-  driver: Driver,
-  collection: Collection,
-  planned: readonly PlannedWrite[],
-  reject: Reject,
-): Promise<void> {
-  for (let rest = planned; rest.length > 0; ) {
-    try {
-      await collection.bulkWrite(rest.map(({ write }) => write))
-      return
-    } catch (error) {
-      if (isRetriable(driver, error))
-        throw new RetriableError(`MongoDB cannot be used: ${(error as Error).message}`, { cause: error })
-      const [refused] = error instanceof driver.MongoBulkWriteError ? ([error.writeErrors].flat() as WriteError[]) : []
-      if (refused === undefined) throw error
-      await reject(rest[refused.index]!.record, new Error(`MongoDB refuses the document: ${refused.errmsg}`))
-      rest = rest.slice(refused.index + 1)
-    }
-  }
+function connectorErrorOf(driver: Driver, error: unknown): Error {
+  if (!isRetriable(driver, error)) return error as Error
+  return new RetriableError(`MongoDB cannot be used: ${(error as Error).message}`, { cause: error })
 }

@@ -1,21 +1,15 @@
 /** Turns the events of a change stream into records. */
-import type { Document } from 'mongodb'
+
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
+import { type BsonDocument, encodeDocument } from './bson.ts'
 import { type Driver, parseUri } from './connection.ts'
 import { type Formatter, jsonOf } from './json.ts'
 import { type MongoSourceConfig, parseNamespaceMap } from './source-config.ts'
 
 const TEXT: Schema = { type: 'string' }
 const BYTES: Schema = { type: 'bytes' }
-
-interface Event {
-  readonly _id: Document
-  readonly ns?: { readonly db?: string; readonly coll?: string }
-  readonly documentKey?: Document
-  readonly fullDocument?: Document | null
-}
 
 export class MongoRecords {
   /** The source partition. */
@@ -39,24 +33,28 @@ export class MongoRecords {
     return { source: this.source, offset: isCopy ? { _id, copy: 'true' } : { _id } }
   }
 
-  record(document: Document, isCopy: boolean): SourceRecord | SourceProgress {
-    const { _id, ns, documentKey, fullDocument } = document as Event
+  record(document: BsonDocument, isCopy: boolean): SourceRecord | SourceProgress {
+    const _id = document.get('_id')
+    const ns = document.get('ns') as ReadonlyMap<string, string> | undefined
+    const documentKey = document.get('documentKey') as BsonDocument | undefined
+    const fullDocument = document.get('fullDocument') as BsonDocument | null | undefined
     const config = this.#config
     const progress = this.progress(_id, isCopy)
-    const topic = this.#topicOf(ns?.db, ns?.coll)
+    const topic = this.#topicOf(ns?.get('db'), ns?.get('coll'))
     const isBare = config['publish.full.document.only']
     const isTombstone = isBare && config['publish.full.document.only.tombstone.on.delete'] && fullDocument === undefined
     const value = isBare ? (fullDocument ?? null) : document
     if (topic === '' || (value === null && !isTombstone)) return progress
-    const keyDocument = (config['change.stream.document.key.as.key'] ? documentKey : undefined) ?? { _id }
+    const keyDocument =
+      (config['change.stream.document.key.as.key'] ? documentKey : undefined) ?? new Map([['_id', _id]])
     const [key, keySchema] = this.#serialize(keyDocument, config['output.format.key'])
     if (value === null) return { ...progress, topic, key, keySchema, value }
     const [written, valueSchema] = this.#serialize(value, config['output.format.value'])
     return { ...progress, topic, key, keySchema, value: written, valueSchema }
   }
 
-  #serialize(document: Document, format: string): readonly [unknown, Schema] {
-    if (format === 'bson') return [Buffer.from(this.#driver.BSON.serialize(document)), BYTES]
+  #serialize(document: BsonDocument, format: string): readonly [unknown, Schema] {
+    if (format === 'bson') return [encodeDocument(this.#driver, document), BYTES]
     return [jsonOf(this.#driver, document, this.#config['output.json.formatter'].split('.').at(-1) as Formatter), TEXT]
   }
 

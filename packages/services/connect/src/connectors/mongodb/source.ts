@@ -11,16 +11,17 @@ import {
 } from '../../connector.ts'
 import { ConfigError } from '../../errors.ts'
 import { withReconnect } from '../reconnect.ts'
+import { type BsonDocument, decodeDocument } from './bson.ts'
 import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
-import { parseDocuments } from './json.ts'
 import { otherMongoSourceSettings, validateTolerance } from './other-settings.ts'
+import { parseDocuments } from './parse-json.ts'
 import { type MongoSourceConfig, mongoSourceConfig, validateMongoSourceConfig } from './source-config.ts'
 import { MongoRecords } from './source-records.ts'
 
 type Records = readonly (SourceRecord | SourceProgress)[]
 
-/** Preserves the BSON types of numbers and regular expressions. */
-const PRESERVE_BSON_TYPES = { promoteValues: false, promoteLongs: false, bsonRegExp: true } as const
+/** A change stream cannot return raw BSON, except for the elements of an array. */
+const WRAP_EVENT = { $replaceRoot: { newRoot: { _id: '$_id', event: ['$$ROOT'] } } }
 /** Bounds how long a stopping task waits for the server. */
 const MAX_AWAIT_MS = 1000
 const HISTORY_LOST = 286
@@ -94,8 +95,8 @@ class ChangeReader {
     const after = config['change.stream.full.document'] || (config['publish.full.document.only'] ? 'updateLookup' : '')
     const watched =
       database === '' ? client : collection === '' ? client.db(database) : client.db(database).collection(collection)
-    const stream = watched.watch<Document, Document>(this.#stages(config.pipeline), {
-      ...PRESERVE_BSON_TYPES,
+    const stream = watched.watch<Document, { event: [Uint8Array] }>([...this.#stages(config.pipeline), WRAP_EVENT], {
+      fieldsAsRaw: { event: true },
       ...this.#start,
       ...(after === '' ? {} : { fullDocument: after }),
       ...(before === '' ? {} : { fullDocumentBeforeChange: before }),
@@ -104,19 +105,19 @@ class ChangeReader {
     })
     try {
       while (!this.#signal.aborted && !stream.closed) {
-        const events: Document[] = []
+        const events: BsonDocument[] = []
         do {
-          const event = await stream.tryNext()
-          if (event !== null) events.push(event)
+          const wrapped = await stream.tryNext()
+          if (wrapped !== null) events.push(decodeDocument(this.#driver, wrapped.event[0]))
         } while (stream.bufferedCount() > 0)
         // The resume token advances even without events, which keeps the stored one from expiring.
-        const token: unknown = events.at(-1)?.['_id'] ?? stream.resumeToken
+        const token: unknown = events.at(-1)?.get('_id') ?? stream.resumeToken
         if ((token ?? null) === null) continue
         this.#start = { startAfter: token }
         yield events.length === 0
           ? [this.#records.progress(token)]
           : events.map((event) => this.#records.record(event, false))
-        if (events.at(-1)?.['operationType'] === 'invalidate') return
+        if (events.at(-1)?.get('operationType') === 'invalidate') return
       }
     } finally {
       await stream.close()
@@ -139,8 +140,9 @@ class ChangeReader {
       const cursor = client
         .db(db)
         .collection(coll)
-        .aggregate(stages, { ...PRESERVE_BSON_TYPES, batchSize: config['poll.max.batch.size'] })
-      while (await cursor.hasNext()) yield cursor.readBufferedDocuments().map((one) => this.#records.record(one, true))
+        .aggregate<Uint8Array>(stages, { raw: true, batchSize: config['poll.max.batch.size'] })
+      while (await cursor.hasNext())
+        yield cursor.readBufferedDocuments().map((one) => this.#records.record(decodeDocument(this.#driver, one), true))
     }
   }
 
@@ -158,7 +160,8 @@ class ChangeReader {
   }
 
   #stages(text: string): Document[] {
-    return parseDocuments(this.#driver, text.trim() || '[]') as Document[]
+    const stages = parseDocuments(this.#driver, text.trim() || '[]') as BsonDocument[]
+    return stages.map((stage) => Object.fromEntries(stage))
   }
 }
 

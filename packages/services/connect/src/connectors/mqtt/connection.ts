@@ -51,21 +51,25 @@ export const otherMqttSettings: readonly OtherSettings[] = [
   ]),
 ]
 
-type Context = Pick<TaskContext<ConfigDef>, 'name' | 'signal' | 'logger'>
+type Context = Pick<TaskContext<ConfigDef>, 'signal' | 'reportRetry'>
 
 /**
- * Resolves once connected, or when `signal` aborts. The client reconnects automatically, and its id is stable across
- * restarts, so the broker resumes the session.
+ * Resolves once connected, or when `signal` aborts. The client reconnects after any failure, and reports the reason.
+ * The broker resumes the session of `clientId`, and disconnects any other client with that id.
  */
 export async function connectMqtt(
   config: ConnectionConfig,
-  { name, signal, logger }: Context,
+  clientId: string,
+  { signal, reportRetry }: Context,
   onMessage: ((client: mqtt.MqttClient, ...args: Parameters<mqtt.MqttClient['handleMessage']>) => void) | null = null,
 ): Promise<mqtt.MqttClient> {
   const { connect } = (await importOptional('mqtt', 'MQTT')) as typeof mqtt
   const client = connect({
     servers: config['mqtt.server.uri'].map(serverOf),
-    clientId: name,
+    clientId,
+    // A broker also refuses logins while it starts, or while its authentication backend is down.
+    reconnectOnConnackError: true,
+    resubscribe: false,
     clean: config['mqtt.clean.session.enabled'],
     connectTimeout: cappedTimeout(config['mqtt.connect.timeout.seconds'] * 1000),
     keepalive: config['mqtt.keepalive.interval.seconds'],
@@ -73,17 +77,17 @@ export async function connectMqtt(
   })
   // Messages from a resumed session arrive immediately on connecting.
   if (onMessage !== null) client.handleMessage = (packet, done) => onMessage(client, packet, done)
-  await new Promise<void>((resolve, reject) => {
+  let lastError: string | null = null
+  client.on('error', (error) => (lastError = messageOf(error)))
+  client.on('close', () => {
+    if (!client.disconnecting) reportRetry(`the MQTT broker cannot be used: ${lastError ?? 'it closed the connection'}`)
+    lastError = null
+  })
+  client.on('connect', () => reportRetry(null))
+  await new Promise<void>((resolve) => {
     client.once('connect', () => resolve())
     signal.addEventListener('abort', () => resolve(), { once: true })
-    client.on('error', (error) => {
-      logger.log('warn', 'the MQTT broker cannot be used', { connector: name, error: messageOf(error) })
-      // Numeric codes are refusals by the broker, such as for a wrong password.
-      if (typeof (error as { code?: unknown }).code === 'number') reject(error)
-    })
-  }).catch((error: unknown) => {
-    client.end(true)
-    throw error
+    if (signal.aborted) resolve()
   })
   return client
 }

@@ -17,12 +17,17 @@ export const mqttSink: Connector = sinkConnector({
   },
   open: async (context): Promise<SinkTask> => {
     const { config, signal } = context
-    const client = await connectMqtt(config, context)
+    let problem: string | null = null
+    const reportRetry = (reason: string | null): void => {
+      problem = reason
+      context.reportRetry(reason)
+    }
+    const client = await connectMqtt(config, context.instanceId ?? context.name, { signal, reportRetry })
     const options = { qos: config['mqtt.qos'] as 0, retain: config['mqtt.retained.enabled'] }
     const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()))
     return {
       write: async (records) => {
-        if (!client.connected) throw new RetriableError('the MQTT broker cannot be reached')
+        if (!client.connected) throw new RetriableError(problem ?? 'the MQTT broker cannot be reached')
         const sent = records.map(async ({ topic, value, valueSchema }) => {
           const payload =
             value instanceof Uint8Array ? Buffer.from(value) : value === null ? '' : textOf(valueSchema, value)

@@ -4,6 +4,7 @@ import type { IPublishPacket, MqttClient } from 'mqtt'
 import { list, string } from '../../config/key.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
 import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
+import { Subscriptions } from './subscriptions.ts'
 
 /** Reading from the socket pauses while this many messages or bytes are buffered. */
 const MAX_BUFFERED = 1000
@@ -33,17 +34,17 @@ export const mqttSource: Connector = sourceConnector({
     const { config, signal } = context
     const inbox = new Inbox(config['kafka.topic'])
     signal.addEventListener('abort', () => inbox.wake())
-    const client = await connectMqtt(config, context, (...message) => inbox.add(...message))
-    let failure: Error | null = null
-    // Not awaited: the SUBACK can be queued behind messages of a resumed session, which must be consumed first.
-    client.subscribe([...config['mqtt.topics']], { qos: config['mqtt.qos'] as 0 }, (error) => {
-      failure = error
-      inbox.wake()
-    })
+    const client = await connectMqtt(config, context.name, context, (...message) => inbox.add(...message))
+    const subscriptions = new Subscriptions(config['mqtt.topics'], context.offsetOf, () => inbox.wake())
+    subscriptions.maintain(client, config['mqtt.qos'] as 0 | 1)
     let acknowledged: Promise<void> = Promise.resolve()
     try {
       while (!signal.aborted) {
-        if (failure !== null) throw failure as Error
+        const progress = subscriptions.takeProgress()
+        if (progress !== null) {
+          yield [progress]
+          continue
+        }
         const records = inbox.take()
         const last = records.pop()
         if (last === undefined) {

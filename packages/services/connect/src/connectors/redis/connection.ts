@@ -46,17 +46,23 @@ export const otherRedisSettings: readonly OtherSettings[] = [
 export type ReplyError = Error & { readonly name: 'ReplyError' }
 
 /** Error replies that indicate temporary unavailability. */
-const RETRIABLE = /^(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
+const RETRIABLE =
+  /^(?:EXECABORT [^:]*: )?(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
 
 export type Command = readonly [name: string, ...parameters: readonly (string | Uint8Array | number)[]]
 
 export class RedisConnection {
   readonly #redis: ioredis.Redis
+  /** Why the connection was lost or refused. Commands only learn that it is closed. */
+  #connectionError: Error | null = null
 
   private constructor(redis: ioredis.Redis) {
     this.#redis = redis
+    redis.on('error', (error: Error) => (this.#connectionError = error))
+    redis.on('ready', () => (this.#connectionError = null))
   }
 
+  /** Connects with the first command. */
   static async open(config: ConnectionConfig): Promise<RedisConnection> {
     const { Redis: Client } = (await importOptional('ioredis', 'Redis')) as typeof ioredis
     const { 'redis.username': username, 'redis.password': secret } = config
@@ -71,26 +77,33 @@ export class RedisConnection {
       retryStrategy: () => null,
       maxRetriesPerRequest: 0,
     })
-    // Without a listener, the client writes lost connections to the console. The next command reports them.
-    redis.on('error', () => {})
-    const connection = new RedisConnection(redis)
-    await connection.run(['PING'])
-    return connection
+    return new RedisConnection(redis)
   }
 
-  /** Throws a RetriableError if the server is unavailable, or else its error reply. */
+  /** Strings arrive as Buffers. Throws a RetriableError if the server is unavailable, or else its error reply. */
   async run(command: Command): Promise<unknown> {
-    const [response] = await this.runAll([command])
+    const [response] = await this.#runAll([command])
     if (isReplyError(response)) throw response
     return response
   }
 
+  /**
+   * Runs the commands in a transaction, so a server that is full or read-only applies none of them. Throws like `run`
+   * if a command cannot be queued. Individual results may be error replies.
+   */
+  async transact(commands: readonly Command[]): Promise<readonly unknown[]> {
+    const responses = await this.#runAll([['MULTI'], ...commands, ['EXEC']])
+    const refusal = responses.find(isReplyError)
+    if (refusal !== undefined) throw refusal
+    return responses.at(-1) as readonly unknown[]
+  }
+
   /** Pipelines the commands. Individual results may be error replies. */
-  async runAll(commands: readonly Command[]): Promise<readonly unknown[]> {
+  async #runAll(commands: readonly Command[]): Promise<readonly unknown[]> {
     try {
       if (this.#redis.status === 'wait' || this.#redis.status === 'end') await this.#redis.connect()
       const calls = commands.map(([name, ...parameters]) => {
-        return this.#redis.call(name, parameters.map(asArgument)).catch((error: unknown) => {
+        return this.#redis.callBuffer(name, parameters.map(asArgument)).catch((error: unknown) => {
           if (isReplyError(error)) return error
           throw error
         })
@@ -100,7 +113,8 @@ export class RedisConnection {
       if (busy !== undefined) throw busy as ReplyError
       return responses
     } catch (error) {
-      throw new RetriableError(`Redis cannot be used: ${(error as Error).message}`, { cause: error })
+      const { message, code } = (this.#connectionError ?? error) as NodeJS.ErrnoException
+      throw new RetriableError(`Redis cannot be used: ${message || code}`, { cause: error })
     }
   }
 
@@ -111,6 +125,11 @@ export class RedisConnection {
 
 export function isReplyError(response: unknown): response is ReplyError {
   return response instanceof Error && response.name === 'ReplyError'
+}
+
+/** Whether an error reply begins with one of these codes. */
+export function hasErrorCode(response: unknown, codes: readonly string[]): boolean {
+  return isReplyError(response) && codes.some((code) => response.message.startsWith(code))
 }
 
 function asArgument(parameter: string | Uint8Array | number): string | Buffer | number {

@@ -7,10 +7,12 @@ import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '.
 import { textOf } from '../../converters/simple.ts'
 import { fieldsOf, kindOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
+import { inBatches } from '../batches.ts'
 import {
   type Command,
   type ConnectionConfig,
   connectionConfig,
+  hasErrorCode,
   isReplyError,
   otherRedisSettings,
   RedisConnection,
@@ -26,6 +28,11 @@ interface SinkConfig extends ConnectionConfig {
 }
 
 const COMMANDS = ['HSET', 'SET', 'XADD', 'LPUSH', 'RPUSH', 'SADD', 'ZADD']
+
+/** Bounds how long a transaction blocks the server. */
+const MAX_TRANSACTION_RECORDS = 500
+/** The error replies that a record itself causes. Only these may drop it. */
+const RECORD_ERRORS = ['WRONGTYPE', 'ERR value is not', 'ERR invalid expire time', 'ERR string exceeds']
 
 const COMMAND_BY_TYPE: Readonly<Record<string, string>> = {
   HASH: 'HSET',
@@ -61,37 +68,58 @@ export const redisSink: Connector = sinkConnector({
     ...otherRedisSettings,
     noEffect('It belongs to `redis.wait.replicas`.', ['redis.wait.timeout']),
     refused('Set min-replicas-to-write in Redis.', ['redis.wait.replicas'], ['0']),
-    refused('Each record is a command of its own.', ['redis.multiexec'], ['false']),
+    noEffect('Commands are always sent in transactions.', ['redis.multiexec']),
     refused('Strings are in UTF-8.', ['redis.charset'], ['UTF-8']),
   ],
   open: async ({ config: settings, reject }): Promise<SinkTask> => {
     const redis = await RedisConnection.open(settings)
+    // Report a wrong address, password or ACL at startup, rather than at the first record.
+    await redis.transact([]).catch((error: unknown) => {
+      redis.close()
+      throw error
+    })
     return {
-      write: async (records) => {
-        const commands: Command[] = []
-        const sent: SinkRecord[] = []
+      write: inBatches(MAX_TRANSACTION_RECORDS, async (records) => {
+        const planned: { readonly record: SinkRecord; readonly command: Command }[] = []
         for (const record of records) {
           try {
-            const command = commandOf(settings, record)
-            if (command === null) continue
-            commands.push(command)
-            sent.push(record)
-            const seconds = ttlOf(settings, record)
-            if (seconds <= 0 || record.value === null) continue
-            commands.push(['EXPIRE', command[1]!, seconds])
-            sent.push(record)
+            for (const command of commandsOf(settings, record)) planned.push({ record, command })
           } catch (error) {
             if (!(error instanceof DataError)) throw error
             await reject(record, error)
           }
         }
-        const responses = await redis.runAll(commands)
-        for (const [at, response] of responses.entries()) if (isReplyError(response)) await reject(sent[at]!, response)
-      },
+        const responses = await redis.transact(planned.map(({ command }) => command))
+        for (const [at, response] of responses.entries()) {
+          if (!isReplyError(response)) continue
+          if (!hasErrorCode(response, RECORD_ERRORS)) throw response
+          await reject(planned[at]!.record, response)
+        }
+      }),
       close: () => redis.close(),
     }
   },
 })
+
+/** Throws a DataError. */
+function commandsOf(settings: SinkConfig, record: SinkRecord): readonly Command[] {
+  const command = commandOf(settings, record)
+  if (command === null) return []
+  if (record.value === null) return [command]
+  const [name, key, ...operands] = command
+  const commands = operands.length > 0 ? [command] : []
+  if (name === 'HSET') {
+    const fields = fieldsOf(record.value, 'Redis')
+    const names = record.valueSchema?.fields?.map((field) => field.name) ?? Object.keys(fields)
+    const nulls = names.filter((field) => (fields[field] ?? null) === null)
+    if (nulls.length > 0) commands.push(['HDEL', key!, ...nulls])
+  }
+  if (commands.length === 0 || (name === 'XADD' && operands.length === 1))
+    throw new DataError('the value has no fields')
+  const seconds = ttlOf(settings, record)
+  if (seconds > 0) commands.push(['EXPIRE', key!, seconds])
+  return commands
+}
 
 function ttlOf(settings: SinkConfig, { headers }: SinkRecord): number {
   const own = Number(headers.find(({ key }) => key === 'redis.key.ttl')?.value)
@@ -128,9 +156,8 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
 /** Fields without a value are omitted, because Redis has no null. */
 function pairsOf({ value, valueSchema }: SinkRecord): (string | Uint8Array)[] {
   const fields = Object.entries(fieldsOf(value, 'Redis')).filter(([, one]) => (one ?? null) !== null)
-  if (fields.length === 0) throw new DataError('the value has no fields')
   return fields.flatMap(([name, one]) => {
-    const schema = valueSchema?.fields?.find((field) => field.name === name)?.schema ?? null
+    const schema = valueSchema?.fields?.find((field) => field.name === name)?.schema ?? valueSchema?.values ?? null
     return [name, one instanceof Uint8Array ? one : textOf(schema, one)]
   })
 }

@@ -13,6 +13,7 @@ function streamOf(ids: readonly string[], lost: string, onEnd: () => void) {
   const pending: string[] = []
   const coming = [...ids]
   let isLost = false
+  let joins = 0
   const read = (after: string): unknown => {
     if (after === '>' && coming.length === 0) onEnd()
     const found = after === '>' ? coming.splice(0, 1) : pending.filter((id) => id > after)
@@ -21,10 +22,11 @@ function streamOf(ids: readonly string[], lost: string, onEnd: () => void) {
       isLost = true
       throw new RetriableError('the connection was lost')
     }
-    return [['s', found.map((id) => [id, ['v', id]])]]
+    return [['s', found.map((id) => [id, [Buffer.from('v'), Buffer.from(id)]])]]
   }
   const run = async ([name, ...parameters]: Command): Promise<unknown> => {
     if (name === 'XREADGROUP') return read(String(parameters.at(-1)))
+    if (name === 'XGROUP' && joins++ > 0) throw Object.assign(new Error('BUSYGROUP'), { name: 'ReplyError' })
     if (name === 'XACK') for (const id of parameters.slice(2)) pending.splice(pending.indexOf(String(id)), 1)
     return null
   }

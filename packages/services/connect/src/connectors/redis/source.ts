@@ -1,20 +1,16 @@
 /** Reads a Redis stream. Accepts the settings of Redis's official stream source connector. */
 
+import { isUtf8 } from 'node:buffer'
 import { int, string } from '../../config/key.ts'
 import { noEffect } from '../../config/other-settings.ts'
-import { type Connector, sourceConnector } from '../../connector.ts'
+import { type Connector, type SourceProgress, type SourceRecord, sourceConnector } from '../../connector.ts'
 import { type Schema, struct } from '../../data/schema.ts'
-import { RetriableError } from '../../errors.ts'
-import { pause } from '../../timers.ts'
-import { connectionConfig, isReplyError, otherRedisSettings, RedisConnection } from './connection.ts'
+import { DataError, RetriableError } from '../../errors.ts'
+import { withReconnect } from '../reconnect.ts'
+import { connectionConfig, hasErrorCode, otherRedisSettings, RedisConnection } from './connection.ts'
+import { offsetOfEntry, type StreamEntry, StreamReader } from './stream-reader.ts'
 
 const TEXT: Schema = { type: 'string' }
-const VALUE = struct({ id: TEXT, stream: TEXT, body: { type: 'map', keys: TEXT, values: TEXT } })
-const RETRY_MS = 1000
-
-type Entry = readonly [id: string, fields: readonly string[] | null]
-/** null if there are no new entries. */
-type ServerReply = readonly [readonly [stream: string, entries: readonly Entry[]]] | null
 
 export const redisStreamSource: Connector = sourceConnector({
   class: 'com.redis.kafka.connect.RedisStreamSourceConnector',
@@ -33,91 +29,85 @@ export const redisStreamSource: Connector = sourceConnector({
       default: 'at-least-once',
       oneOf: ['at-least-once', 'at-most-once'],
     }),
+    'ottla.stream.value.type': string('The type of the values in `body`. `string` refuses values that are not UTF-8.', {
+      default: 'string',
+      oneOf: ['string', 'bytes'],
+    }),
     topic: string('The topic for the entries. It may contain `${stream}`.', { default: '${stream}' }),
   },
   otherSettings: [...otherRedisSettings, noEffect('`redis.stream.count` decides this.', ['batch.size'])],
-  async *read({ config, name, logger, offsetOf, onStored, signal, reportRetry }) {
+  async *read(context) {
+    const { config, props, name, logger, signal } = context
     const stream = config['redis.stream.name']
     const group = config['redis.stream.consumer.group']
     const consumer = config['redis.stream.consumer.name'].replaceAll('${task}', '0')
     const topic = config.topic.replaceAll('${stream}', stream)
     const source = { stream, group, consumer }
-    const redis = await RedisConnection.open(config)
-    const acknowledge = async (ids: readonly string[]): Promise<void> => {
-      if (ids.length > 0) await redis.run(['XACK', stream, group, ...ids])
+    const type = config['ottla.stream.value.type'] as 'string' | 'bytes'
+    const valueSchema = struct({ id: TEXT, stream: TEXT, body: { type: 'map', keys: TEXT, values: { type } } })
+    const options = {
+      ...source,
+      startId: config['redis.stream.offset'],
+      count: config['redis.stream.count'],
+      blockMs: config['redis.stream.block'],
+      isAtMostOnce: config['redis.stream.delivery'] === 'at-most-once',
     }
-    /** The entries that are read, but not stored yet. */
-    const unacknowledged: string[] = []
-    let stored = offsetOf(source)?.['offset']
-    onStored((_source, { offset }) => {
-      stored = offset
-      const ids = unacknowledged.splice(0, unacknowledged.indexOf(String(offset)) + 1)
-      // Unacknowledged entries are redelivered after a restart.
-      acknowledge(ids).catch((error: Error) => {
-        logger.log('warn', 'failed to acknowledge stream entries', { connector: name, error: error.message })
-      })
+    const redis = await RedisConnection.open(config)
+    const reader = new StreamReader(redis, options, context.offsetOf(source))
+    let isStopped = false
+    context.onStored((_source, offset) => {
+      void reader
+        .markStored(offset)
+        .catch((error: Error) => {
+          logger.log('warn', 'failed to acknowledge stream entries', { connector: name, error: error.message })
+        })
+        // The final commit follows the end of `read`, and has reopened the connection.
+        .finally(() => isStopped && redis.close())
     })
-    try {
-      await createGroup(redis, stream, group, config['redis.stream.offset'])
-      // Read the consumer's pending entries first, then new ones.
-      for (let next = '0'; !signal.aborted; ) {
-        const limits = ['COUNT', config['redis.stream.count'], 'BLOCK', config['redis.stream.block']]
-        let fresh: readonly Entry[]
-        try {
-          const request = ['GROUP', group, consumer, ...limits, 'STREAMS', stream, next]
-          const response = (await redis.run(['XREADGROUP', ...request])) as ServerReply
-          const received = response?.[0][1] ?? []
-          if (next !== '>') next = received.at(-1)?.[0] ?? '>'
-          const entries = received.filter(([id]) => !unacknowledged.includes(id))
-          const old = entries.filter(([id]) => isStored(id, stored))
-          fresh = entries.filter(([id]) => !isStored(id, stored))
-          await acknowledge((config['redis.stream.delivery'] === 'at-most-once' ? entries : old).map(([id]) => id))
-        } catch (error) {
-          if (!(error instanceof RetriableError)) throw error
-          reportRetry(error.message)
-          await pause(RETRY_MS, signal)
-          // The lost response may have contained entries, which are now pending and no longer delivered as new.
-          next = '0'
-          continue
-        }
-        reportRetry(null)
-        unacknowledged.push(...fresh.map(([id]) => id))
-        if (fresh.length === 0) continue
-        yield fresh.map(([id, fields]) => ({
-          topic,
-          key: id,
-          keySchema: TEXT,
-          value: { id, stream, body: bodyOf(fields) },
-          valueSchema: VALUE,
-          source,
-          offset: { offset: id },
-        }))
+    const recordOf = (entry: StreamEntry): SourceRecord | SourceProgress => {
+      const progress = { source, offset: offsetOfEntry(entry) }
+      try {
+        const value = { id: entry.id, stream, body: bodyOf(entry, type) }
+        return { ...progress, topic, key: entry.id, keySchema: TEXT, value, valueSchema }
+      } catch (error) {
+        if (!(error instanceof DataError) || props['errors.tolerance'] !== 'all') throw error
+        logger.log('warn', 'a stream entry was dropped', { connector: name, error: error.message })
+        return progress
       }
+    }
+    async function* read(): AsyncIterable<readonly (SourceRecord | SourceProgress)[]> {
+      await reader.join()
+      while (!signal.aborted) {
+        const entries = await reader.read()
+        context.reportRetry(null)
+        if (entries.length > 0) yield entries.map(recordOf)
+      }
+    }
+    try {
+      yield* withReconnect(context, read, isRetriable, 'the stream')
     } finally {
+      isStopped = true
       redis.close()
     }
   },
 })
 
-async function createGroup(redis: RedisConnection, stream: string, group: string, begin: string): Promise<void> {
-  try {
-    await redis.run(['XGROUP', 'CREATE', stream, group, begin, 'MKSTREAM'])
-  } catch (error) {
-    if (!isReplyError(error) || !error.message.startsWith('BUSYGROUP')) throw error
+/** The two replies mean that the stream was deleted, and with it the group. */
+function isRetriable(error: unknown): boolean {
+  return error instanceof RetriableError || hasErrorCode(error, ['NOGROUP', 'UNBLOCKED'])
+}
+
+/** Throws a DataError if a map cannot represent the entry. */
+function bodyOf({ id, fields }: StreamEntry, type: 'string' | 'bytes'): Readonly<Record<string, string | Buffer>> {
+  const body = new Map<string, string | Buffer>()
+  for (let at = 0; at < fields.length; at += 2) {
+    const name = fields[at]!
+    const value = fields[at + 1]!
+    if (!isUtf8(name) || body.has(String(name)))
+      throw new DataError(`the entry ${id} has a field name that is repeated or not UTF-8. See errors.tolerance`)
+    if (type === 'string' && !isUtf8(value))
+      throw new DataError(`the entry ${id} has a value that is not UTF-8. Set ottla.stream.value.type=bytes`)
+    body.set(String(name), type === 'string' ? String(value) : value)
   }
-}
-
-/** Ids are two numbers: the time, and a counter. */
-function isStored(id: string, stored: unknown): boolean {
-  if (typeof stored !== 'string') return false
-  const [time = 0, count = 0] = id.split('-').map(Number)
-  const [lastTime = 0, lastCount = 0] = stored.split('-').map(Number)
-  return time < lastTime || (time === lastTime && count <= lastCount)
-}
-
-/** A deleted entry has no fields. */
-function bodyOf(fields: readonly string[] | null): Readonly<Record<string, string>> {
-  const body: Record<string, string> = {}
-  for (let at = 0; at < (fields ?? []).length; at += 2) body[fields![at]!] = fields![at + 1]!
-  return body
+  return Object.fromEntries(body)
 }

@@ -12,6 +12,7 @@ export interface S3Config {
   readonly 's3.acl.canned': string | null
   readonly 's3.ssea.name': string | null
   readonly 's3.sse.kms.key.id': string | null
+  readonly 'enable.conditional.writes': boolean
   readonly 'topics.dir': string
   readonly 'directory.delim': string
   readonly 'file.delim': string
@@ -54,6 +55,10 @@ export const s3Config: ConfigDefOf<S3Config> = {
   's3.acl.canned': string('Who may read the files, such as `bucket-owner-full-control`.', { default: null }),
   's3.ssea.name': string('How the server encrypts the files, such as `AES256` or `aws:kms`.', { default: null }),
   's3.sse.kms.key.id': string('The key for `aws:kms`.', { default: null }),
+  'enable.conditional.writes': boolean(
+    'Whether uploads use `If-None-Match`. Without it, a file is protected only if the connector can read it before the upload.',
+    { default: true },
+  ),
   'topics.dir': string('The folder for the folders of topics.', { default: 'topics' }),
   'directory.delim': string('The separator between folders.', { default: '/' }),
   'file.delim': string('The separator between topic, partition and offset in the name of a file.', { default: '+' }),

@@ -59,7 +59,8 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
     extension: '.json',
     hasSchema: false,
     create: (_schema, config) => {
-      const options = { decimals: config['json.decimal.format'].toUpperCase() as 'BASE64' | 'NUMERIC' }
+      const decimals = config['json.decimal.format'].toUpperCase() as 'BASE64' | 'NUMERIC'
+      const options = { decimals, useDefaults: 'if-required' } as const
       return lines('\n', ({ value, valueSchema }) => Buffer.from(JSON.stringify(toJson(valueSchema, value, options))))
     },
   },

@@ -20,10 +20,7 @@ export const otherS3Settings: readonly OtherSettings[] = [
     'partitioner.max.open.files',
     'max.write.duration.ms',
   ]),
-  noEffect('After a crash, the connector writes the same files again.', [
-    'enable.conditional.writes',
-    'max.files.scan.limit',
-  ]),
+  noEffect('After a crash, the connector writes the same files again.', ['max.files.scan.limit']),
   noEffect('They configure features that are unsupported, or that the original does not have either.', [
     'keys.format.class',
     'headers.format.class',

@@ -6,24 +6,28 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { SinkRecord, TopicOffset } from '../../connector.ts'
 import { isSameSchema, type Schema } from '../../data/schema.ts'
+import { DataError } from '../../errors.ts'
 import type { S3Config } from './config.ts'
 import type { FileContent, FileFormat } from './format.ts'
 import { type Partitioner, zoneOf } from './partitioner.ts'
+import type { FileName } from './upload.ts'
 
 /** Bounds the connections when a partition spans many folders. */
 const UPLOAD_CONCURRENCY = 8
+/** S3 allows keys of 1024 bytes. The rest is reserved for a digest. */
+const MAX_KEY_BYTES = 1000
 
 export interface FileSettings {
   readonly config: S3Config
   readonly format: FileFormat
   readonly partitioner: Partitioner
-  readonly store: (name: string, bytes: Buffer) => Promise<void>
+  readonly store: (name: FileName, bytes: Buffer) => Promise<void>
   /** The time now, in epoch milliseconds. */
   readonly now: () => number
 }
 
 interface OpenFile {
-  readonly name: string
+  readonly name: FileName
   readonly content: FileContent
 }
 
@@ -41,6 +45,8 @@ export class PartitionFiles {
   #firstRecordMs = 0
   /** The time at which the files are stored even if they are not full. */
   #rotateAtMs = Number.POSITIVE_INFINITY
+  /** True once an upload was attempted. It may have succeeded, so a retry must have the same content. */
+  #isSealed = false
   #nextOffset = 0
   /** The offset after the stored records. null if nothing was stored since the start. */
   #storedOffset: number | null = null
@@ -101,11 +107,13 @@ export class PartitionFiles {
   }
 
   async store(): Promise<void> {
+    this.#isSealed = true
     const files = [...this.#files.values()]
     for (let at = 0; at < files.length; at += UPLOAD_CONCURRENCY) {
       await Promise.all(files.slice(at, at + UPLOAD_CONCURRENCY).map((file) => this.#storeOne(file)))
     }
     this.#files.clear()
+    this.#isSealed = false
     this.#recordCount = 0
     this.#rotateAtMs = Number.POSITIVE_INFINITY
     this.#storedOffset = this.#nextOffset
@@ -122,7 +130,7 @@ export class PartitionFiles {
   }
 
   #isFull(): boolean {
-    return this.#recordCount >= this.#settings.config['flush.size']
+    return this.#isSealed || this.#recordCount >= this.#settings.config['flush.size']
   }
 
   /** Whether the record's time requires rotating the open files. */
@@ -153,11 +161,16 @@ export class PartitionFiles {
   }
 
   /** A router chooses the folder. The file keeps the original topic, because two topics can have the same offsets. */
-  #nameOf(folder: string, { topic, offset }: SinkRecord): string {
+  #nameOf(folder: string, { topic, offset }: SinkRecord): FileName {
     const { config, format } = this.#settings
     const digits = String(offset).padStart(config['filename.offset.zero.pad.width'], '0')
     const name = [this.#topic, this.#partition, digits].join(config['file.delim'])
-    const file = `${name}${format.extension}${this.#isCompressed ? '.gz' : ''}`
-    return [config['topics.dir'], topic, folder, file].filter((part) => part !== '').join(config['directory.delim'])
+    const extension = `${format.extension}${this.#isCompressed ? '.gz' : ''}`
+    const stem = [config['topics.dir'], topic, folder, name]
+      .filter((part) => part !== '')
+      .join(config['directory.delim'])
+    if (Buffer.byteLength(stem + extension) > MAX_KEY_BYTES)
+      throw new DataError(`the name of the record's file would be longer than ${MAX_KEY_BYTES} bytes`)
+    return { stem, extension }
   }
 }

@@ -2,9 +2,11 @@
 import { TimeZone } from '@ottla/base/dates'
 import type { SinkRecord } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
+import { integerTimeOf, parseIsoMicros } from '../../data/times.ts'
 import { DataError, SettingError } from '../../errors.ts'
 import { type DateFormat, dateFormat } from '../../transforms/date-format.ts'
 import { fieldAt, stepsOf, valueAt } from '../../transforms/field-path.ts'
+import { floorDiv } from '../debezium/times.ts'
 import type { S3Config } from './config.ts'
 
 export interface Partitioner {
@@ -88,11 +90,21 @@ function extractorOf({ 'timestamp.extractor': extractor, 'timestamp.field': fiel
   if (name === 'Record') return recordTime
   if (name !== 'RecordField') throw new SettingError('timestamp.extractor', 'must be Wallclock, Record or RecordField')
   return (record) => {
-    const value = fieldValue(record, field)
-    const time = typeof value === 'string' ? Date.parse(value) : Number(value)
-    if (!Number.isFinite(time)) throw new DataError(`the field ${field} is not a time: ${fieldText(record, field)}`)
+    const time = fieldTime(record, field)
+    if (Number.isNaN(new Date(time).getTime()))
+      throw new DataError(`the field ${field} must be a timestamp, epoch milliseconds or ISO 8601`)
     return time
   }
+}
+
+/** In epoch milliseconds. NaN if the field is not a point in time. */
+function fieldTime(record: SinkRecord, path: string): number {
+  const value = fieldValue(record, path)
+  const typed = integerTimeOf(record.valueSchema && fieldAt(record.valueSchema, stepsOf(path, 'V2'))?.schema, value)
+  if (typed !== null) return typed.isTimeOfDay ? Number.NaN : Number(floorDiv(typed.nanos, 1_000_000n))
+  if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Date) return Number(value)
+  const micros = typeof value === 'string' ? parseIsoMicros(value) : undefined
+  return micros === undefined ? Number.NaN : Number(floorDiv(micros, 1000n))
 }
 
 function wallClock(): number {
@@ -119,8 +131,12 @@ function fieldValue({ value, valueSchema }: SinkRecord, path: string): unknown {
   return found
 }
 
+/** A slash starts a subfolder, as in Confluent's connector. If the path would be invalid, it is escaped as in Hive. */
 function fieldText(record: SinkRecord, path: string): string {
-  return textOf(null, fieldValue(record, path))
+  const text = textOf(null, fieldValue(record, path))
+  if (!text.isWellFormed()) throw new DataError(`the field ${path} is not valid Unicode`)
+  const isInvalid = /[/\\]\.{0,2}(?:[/\\]|$)|\p{Cc}/u.test(text)
+  return isInvalid ? text.replaceAll(/[%/\\\p{Cc}]/gu, (character) => encodeURIComponent(character)) : text
 }
 
 function missingFieldError(path: string): DataError {

@@ -4,10 +4,11 @@ import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import { parquetReadObjects } from 'hyparquet'
 import { expect, it, onTestFinished } from 'vitest'
+import { readContainer } from '../../avro/container.ts'
 import { readConfig } from '../../config/read.ts'
 import type { SinkConnector, SinkRecord, SinkTask } from '../../connector.ts'
 import { struct } from '../../data/schema.ts'
-import { RetriableError } from '../../errors.ts'
+import { DataError, RetriableError } from '../../errors.ts'
 import { s3Sink } from './sink.ts'
 
 const sink = s3Sink as SinkConnector
@@ -25,6 +26,10 @@ async function startStore(): Promise<Store> {
   const files = new Map<string, Buffer>()
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const body = await buffer(request)
+    if (request.method === 'GET' && request.url!.startsWith('/bucket/topics/') && !store.isBroken) {
+      const file = files.get(decodeURIComponent(request.url!.replace('/bucket/topics/', '')))
+      return void response.writeHead(file === undefined ? 404 : 200).end(file ?? '<Code>NoSuchKey</Code>')
+    }
     response.statusCode = store.isBroken ? 503 : 200
     if (request.method === 'PUT' && !store.isBroken) {
       files.set(decodeURIComponent(request.url!.replace('/bucket/topics/', '')), body)
@@ -204,4 +209,59 @@ it('commits under the original topics if a router has merged or split them, and 
   })
   task.onPartitionsRevoked?.([{ topic: 'eu', partition: 3 }])
   expect(await task.flush?.()).toEqual([{ topic: 'us', partition: 3, offset: 2 }])
+})
+
+it('replaces no other content, even if the server ignores conditional writes', async () => {
+  const store = await startStore()
+  for (const value of ['old', 'new', 'new', 'old'])
+    await (await openSink(store, { 'flush.size': '1' })).write([record(0, value)])
+  expect(Object.entries(linesOf(store))).toEqual([
+    ['orders/partition=3/orders+3+0000000000.json', ['"old"']],
+    [expect.stringMatching(/^orders\/partition=3\/orders\+3\+0000000000\+[\da-f]{16}\.json$/), ['"new"']],
+  ])
+})
+
+it.each<[string, (file: Buffer) => unknown]>([
+  ['JsonFormat', (file) => [JSON.parse(String(file)) as unknown]],
+  ['AvroFormat', async (file) => (await readContainer(file)).records],
+  ['ParquetFormat', (file) => parquetReadObjects({ file: new Uint8Array(file).buffer })],
+])('%s keeps a null although its field has a default', async (format, read) => {
+  const store = await startStore()
+  const task = await openSink(store, { 'flush.size': '1', 'format.class': format })
+  const valueSchema = struct({ state: { type: 'string', optional: true, default: 'active' } })
+  await task.write([record(0, { state: null }, { valueSchema })])
+  expect(await read([...store.files.values()][0]!)).toEqual([{ state: null }])
+})
+
+it('reads the time of a folder in its unit, and refuses what is not a time', async () => {
+  const store = await startStore()
+  const props = { 'partitioner.class': 'DailyPartitioner', 'timestamp.extractor': 'RecordField' }
+  const task = await openSink(store, { 'flush.size': '1', ...props })
+  for (const timestamp of ['unknown 7', '2026-02-30', true, [], 1e18])
+    await expect(task.write([record(0, { timestamp })])).rejects.toThrow(DataError)
+  const valueSchema = struct({ timestamp: { type: 'int64', name: 'io.debezium.time.MicroTimestamp' } })
+  await task.write([record(0, { timestamp: 86_400_000_000 }, { valueSchema })])
+  expect([...store.files.keys()]).toEqual(['orders/year=1970/month=01/day=02/orders+3+0000000000.json'])
+})
+
+it('escapes a field that is not a valid path, and refuses one that is too long', async () => {
+  const store = await startStore()
+  const props = { 'partitioner.class': 'FieldPartitioner', 'partition.field.name': 'f' }
+  const task = await openSink(store, { 'flush.size': '1', ...props })
+  await task.write([record(0, { f: 'a/../b' }), record(1, { f: 'a/' })])
+  await expect(task.write([record(2, { f: 'x'.repeat(1000) })])).rejects.toThrow(DataError)
+  expect([...store.files.keys()].map((name) => name.split('/')[1])).toEqual(['f=a%2F..%2Fb', 'f=a%2F'])
+})
+
+it('adds no record to a file whose upload may have succeeded', async () => {
+  const store = await startStore()
+  const task = await openSink(store, { 'flush.size': '2', 'rotate.schedule.interval.ms': '1' })
+  await task.write([record(0)])
+  await expect.poll(() => Date.now()).toBeGreaterThan(Date.now())
+  store.isBroken = true
+  await task.flush?.()
+  store.files.set('orders/partition=3/orders+3+0000000000.json', Buffer.from('{"n":0}\n'))
+  store.isBroken = false
+  await task.write([record(1), record(2)])
+  expect(Object.values(linesOf(store))).toEqual([['{"n":0}'], ['{"n":1}', '{"n":2}']])
 })

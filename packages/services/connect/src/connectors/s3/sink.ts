@@ -1,15 +1,16 @@
 /** Stores records as files in S3. Settings and names of files are those of Confluent's S3 sink. */
 
-import { ObjectStoreError } from '@ottla/base'
-import { checkObjectStore, type ObjectStoreOptions } from '@ottla/object-store'
+import { type ObjectStore, ObjectStoreError } from '@ottla/base'
+import { checkObjectStore, type ObjectStoreOptions, openObjectStore } from '@ottla/object-store'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError, RetriableError, SettingError } from '../../errors.ts'
-import { openStore, throwConnectorError } from '../object-store.ts'
+import { throwConnectorError } from '../object-store.ts'
 import { type S3Config, s3Config } from './config.ts'
 import { fileFormatOf } from './format.ts'
 import { otherS3Settings } from './other-settings.ts'
 import { type FileSettings, PartitionFiles } from './partition-files.ts'
 import { partitionerOf } from './partitioner.ts'
+import { upload } from './upload.ts'
 
 export const s3Sink: Connector = sinkConnector({
   class: 'io.confluent.connect.s3.S3SinkConnector',
@@ -17,17 +18,14 @@ export const s3Sink: Connector = sinkConnector({
   config: s3Config,
   otherSettings: otherS3Settings,
   validate: validateConfig,
-  open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
-    const store = await openStore(`s3://${config['s3.bucket.name']}`, optionsOf(config), signal)
-    // A write-only role may be denied this check.
-    await checkObjectStore(store, { write: false }).catch((error: Error) => {
-      if (!(error instanceof ObjectStoreError) || error.serviceCode !== 'AccessDenied') throwConnectorError(error)
-    })
+  open: async (context): Promise<SinkTask> => {
+    const { config, reportRetry, reject } = context
+    const store = await openBucket(config, context.signal)
     const settings: FileSettings = {
       config,
       format: fileFormatOf(config),
       partitioner: partitionerOf(config),
-      store: (file, bytes) => store.put(file, bytes).catch(throwConnectorError),
+      store: (file, bytes) => upload(store, file, bytes, context).catch(throwConnectorError),
       now: () => Date.now(),
     }
     const partitions = new Map<string, PartitionFiles>()
@@ -58,22 +56,41 @@ export const s3Sink: Connector = sinkConnector({
         for (const files of new Set(records.map(filesOf))) await files.storeIfFull()
       },
       flush: async () => {
-        for (const files of partitions.values()) {
-          try {
-            await files.storeIfDue()
-          } catch (error) {
-            if (!(error instanceof RetriableError)) throw error
-            logger.log('warn', 'a file upload failed, and will be retried', { connector: name, error: error.message })
-          }
+        try {
+          for (const files of partitions.values()) await files.storeIfDue()
+          reportRetry(null)
+        } catch (error) {
+          if (!(error instanceof RetriableError)) throw error
+          reportRetry(error.message)
         }
         return [...partitions.values()].flatMap(({ stored }) => stored)
       },
+      onLogChanged: ({ topic, partition }) => partitions.get(`${topic}-${partition}`)?.store(),
       onPartitionsRevoked: (revoked) => {
         for (const { topic, partition } of revoked) partitions.delete(`${topic}-${partition}`)
       },
     }
   },
 })
+
+/** The store closes when the task stops. */
+async function openBucket(config: S3Config, signal: AbortSignal): Promise<ObjectStore> {
+  const options = { ...optionsOf(config), isShared: true }
+  const store = await openObjectStore(`s3://${config['s3.bucket.name']}`, options).catch(throwConnectorError)
+  const close = (): void => store.close()
+  if (signal.aborted) close()
+  signal.addEventListener('abort', close, { once: true })
+  try {
+    await checkObjectStore(store, { write: false })
+  } catch (error) {
+    // A role without s3:ListBucket is denied this check.
+    if (error instanceof ObjectStoreError && error.serviceCode === 'AccessDenied') return store
+    signal.removeEventListener('abort', close)
+    close()
+    throwConnectorError(error)
+  }
+  return store
+}
 
 function optionsOf(config: S3Config): ObjectStoreOptions {
   const headers = Object.entries({

@@ -2,6 +2,7 @@
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
+import type { ReadContext } from '../../../worker/cluster-source.ts'
 import { classifyError } from '../../jdbc/postgres-errors.ts'
 import { withReconnect } from '../../reconnect.ts'
 import { ChangeStream, type Records } from '../change-stream.ts'
@@ -14,12 +15,12 @@ import { otherPostgresSettings } from './other-settings.ts'
 import { offsetOf, type Position, positionOf } from './position.ts'
 import { preparePublication } from './publication.ts'
 import { Replication } from './replication.ts'
-import { createSlot, dropSlot, dropTemporarySlot, slotState, temporarySlot } from './slot.ts'
+import { createSlot, dropSlot, dropTemporarySlot, isSlotAhead, slotState, temporarySlot } from './slot.ts'
 import { readSnapshot, snapshotDatabase } from './snapshot.ts'
 import { VERSION } from './source-info.ts'
 import { PostgresTables } from './tables.ts'
 
-type Context = SourceContext<typeof postgresConfig>
+type Context = SourceContext<typeof postgresConfig> & Partial<ReadContext>
 
 export const postgresChanges: Connector = sourceConnector({
   class: 'io.debezium.connector.postgresql.PostgresConnector',
@@ -47,12 +48,17 @@ class Capture {
   #sentOffset: Fields | null = null
   #committedOffset: Fields | null = null
   #replication: Replication | null = null
+  readonly #clusterId: string | null
+  /** True until an offset that was committed in another Kafka cluster has been checked against the slot. */
+  #isForeignOffset: boolean
 
   constructor(context: Context) {
     this.#context = context
     this.#config = context.config
     const stored = context.offsetOf({ server: context.config['topic.prefix'] })
     this.#position = snapshotPlan(context.config).isRepeated ? null : positionOf(stored)
+    this.#clusterId = context.kafka?.engine.metadata.clusterId ?? null
+    this.#isForeignOffset = (stored?.['ottla_cluster_id'] ?? this.#clusterId) !== this.#clusterId
     this.#stream = new ChangeStream(context, stored)
     context.onStored((_source, offset) => {
       this.#committedOffset = offset
@@ -69,8 +75,10 @@ class Capture {
       try {
         for await (const records of this.#records(connection, replication)) {
           if (records.length === 0) continue
-          this.#sentOffset = records.at(-1)!.offset
-          yield records
+          // The worker commits only the last offset of a batch.
+          const last = records.at(-1)!
+          this.#sentOffset = { ...last.offset, ottla_cluster_id: this.#clusterId }
+          yield records.with(-1, { ...last, offset: this.#sentOffset })
         }
       } finally {
         this.#replication = null
@@ -93,11 +101,14 @@ class Capture {
     }
     await preparePublication(connection, config, tables)
     const state = await slotState(connection, config)
-    const isLost = this.#position !== null && state !== 'ready'
+    const gap = await this.#findGap(connection, state === 'ready')
+    const isLost = gap !== null
     if (isLost) {
-      if (!recovers) throw new ConfigError(lostSlotMessage(config['slot.name']))
+      if (!recovers)
+        throw new ConfigError(`${gap}. With snapshot.mode=when_needed, the connector reads the tables again`)
       this.#position = null
     }
+    this.#isForeignOffset = false
     if (this.#position === null) {
       if (state === 'lost') await dropSlot(connection, config)
       const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
@@ -112,6 +123,17 @@ class Capture {
     const changes = this.#changes(tables, replication, this.#position)
     const start = offsetOf(this.#position, BigInt(Date.now()) * 1000n)
     yield* this.#stream.follow(changes, start, snapshotDatabase(connection, tables))
+  }
+
+  /** Explains why the slot cannot continue at the current position. Returns null if it can. */
+  async #findGap(connection: PostgresConnection, isSlotReady: boolean): Promise<string | null> {
+    const slot = this.#config['slot.name']
+    if (this.#position === null) return null
+    if (!isSlotReady) return `the database has no log any more for the slot ${slot}, so changes are missing`
+    // Within one cluster, a slot is ahead only if it has skipped changes of other tables.
+    if (!this.#isForeignOffset || this.#context.props['offset.mismatch.strategy'] !== undefined) return null
+    if (!(await isSlotAhead(connection, this.#config, this.#position.commit))) return null
+    return `the offset was restored or mirrored from another Kafka cluster, and the slot ${slot} has moved past it, so changes may be missing. offset.mismatch.strategy=trust_greater_lsn accepts that`
   }
 
   async *#changes(
@@ -143,8 +165,4 @@ class Capture {
       yield records
     }
   }
-}
-
-function lostSlotMessage(slot: string): string {
-  return `the database has no log any more for the slot ${slot}, so changes are missing. With snapshot.mode=when_needed, the connector reads the tables again`
 }

@@ -2,7 +2,7 @@
 import { pause } from '../../../timers.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
-import { parseLsn } from './replication.ts'
+import { formatLsn, parseLsn } from './replication.ts'
 
 /** An exported snapshot, and the LSN that it is consistent with. */
 export interface SlotSnapshot {
@@ -22,6 +22,19 @@ export async function slotState(
   )
   if (rows.length === 0) return 'missing'
   return rows[0]!.lost ? 'lost' : 'ready'
+}
+
+/** Whether changes after `lsn` may have been confirmed, so that the server would not send them again. */
+export async function isSlotAhead(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  lsn: bigint,
+): Promise<boolean> {
+  const rows = await connection.query(
+    'SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND confirmed_flush_lsn > $2::pg_lsn',
+    [config['slot.name'], formatLsn(lsn)],
+  )
+  return rows.length > 0
 }
 
 /** The slot outlives the connection, and makes the server retain WAL. */

@@ -12,7 +12,7 @@ export function avroFile(schema: Schema, codec: string): FileContent {
   const records: Buffer[] = []
   return {
     add: ({ value }) => {
-      records.push(encodeValue(type, toAvro(schema, value)))
+      records.push(encodeValue(type, toAvro(schema, value, true)))
     },
     bytes: () => writeContainer(text, records, codec),
   }

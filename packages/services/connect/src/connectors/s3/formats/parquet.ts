@@ -101,7 +101,7 @@ function elementsOf(name: string, schema: Schema): SchemaElement[] {
 
 /** Checks the value, so that one bad record does not spoil a file. */
 function columnValue(schema: Schema, given: unknown, path: string): unknown {
-  const value = given ?? schema.default ?? null
+  const value = given ?? (schema.optional === true ? null : (schema.default ?? null))
   if (value === null) {
     if (schema.optional === true) return null
     throw new DataError(`${path} is null, but its schema needs ${schema.type}`)

@@ -1,0 +1,118 @@
+// Every sink goes through the same accidents with its real server. None may skip or overwrite a record.
+import { afterAll, expect, test, vi } from 'vitest'
+import { Site, WAIT } from './sink-conformance/site.ts'
+import { duringOutage, type Sink, startSinks, stopServers } from './sink-conformance/targets.ts'
+
+const sinks = await startSinks()
+afterAll(stopServers)
+
+/** Reports the failures of all sinks, not only the first one. */
+async function forEachSink(check: (sink: Sink) => Promise<void>): Promise<void> {
+  const results = await Promise.allSettled(sinks.map(check))
+  const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as Error] : []))
+  if (errors.length > 0) throw new AggregateError(errors)
+}
+
+/** The rounds in `reused` have offsets that the earlier `rounds` had too. */
+function expectRounds(site: Site, rounds: readonly string[], reused: readonly string[] = []): Promise<void> {
+  return forEachSink(async (sink) => {
+    if (reused.length > 0 && sink.reusedOffsetError !== undefined) {
+      await site.expectFailure(sink, sink.reusedOffsetError)
+      await site.expectStored(sink, rounds)
+    } else {
+      await site.expectCaughtUp(sink)
+      await site.expectStored(sink, [...rounds, ...reused])
+    }
+  })
+}
+
+async function siteWith(topic: string, rounds: readonly string[]): Promise<Site> {
+  const site = await Site.start(topic, sinks)
+  await site.createTopic()
+  for (const round of rounds) await site.produce(round)
+  return site
+}
+
+async function runningSite(topic: string, rounds: readonly string[]): Promise<Site> {
+  const site = await siteWith(topic, rounds)
+  await site.startWorker()
+  await forEachSink((sink) => site.expectCaughtUp(sink))
+  return site
+}
+
+/** The servers have the rounds `a` and `b`, but the groups have no offsets. */
+async function crashedSite(topic: string): Promise<Site> {
+  const site = await siteWith(topic, ['a', 'b'])
+  await site.startWorker({ commits: false })
+  await forEachSink((sink) => site.expectStored(sink, ['a', 'b']))
+  await site.killWorker()
+  return site
+}
+
+test('the worker crashes before it commits offsets', async () => {
+  const site = await crashedSite('crashed')
+  await site.produce('c')
+  await site.startWorker()
+  await expectRounds(site, ['a', 'b', 'c'])
+})
+
+test('the topic is recreated while the sinks run', async () => {
+  const site = await runningSite('recreated', ['a', 'b'])
+  await site.kafka.admin().topics.delete('recreated')
+  await site.createTopic()
+  await site.produce('c')
+  await expectRounds(site, ['a', 'b'], ['c'])
+})
+
+test('a restored cluster replays records that the servers have', async () => {
+  const restored = await (await crashedSite('replayed')).restoredCopy()
+  await restored.produce('c')
+  await restored.startWorker()
+  await expectRounds(restored, ['a', 'b', 'c'])
+})
+
+test('a restored cluster lacks records that the servers have', async () => {
+  const original = await runningSite('restored', ['a'])
+  const restored = await original.restoredCopy()
+  await original.produce('b')
+  await forEachSink((sink) => original.expectCaughtUp(sink))
+  await original.killWorker()
+  await restored.produce('c')
+  await restored.startWorker()
+  // With equal timestamps, the table cannot tell where the two histories diverge.
+  const iceberg = sinks.find(({ name }) => name === 'iceberg')!
+  await restored.expectFailure(iceberg, /Set ottla.diverged.log.behavior=append/)
+  await restored.reconfigure(iceberg, { 'ottla.diverged.log.behavior': 'append' })
+  await expectRounds(restored, ['a', 'b'], ['c'])
+})
+
+test('a second cluster runs the same connectors', async () => {
+  await runningSite('regions', ['a', 'b'])
+  const second = await siteWith('regions', ['c'])
+  await second.startWorker()
+  await expectRounds(second, ['a', 'b'], ['c'])
+})
+
+test('keys move to an added partition', async () => {
+  const site = await runningSite('grown', ['a', 'b'])
+  await site.kafka.admin().topics.addPartitions('grown', 3)
+  await site.produce('c', 3)
+  await expectRounds(site, ['a', 'b', 'c'])
+})
+
+test('the servers are unreachable at the start, and again later', async () => {
+  const site = await siteWith('outage', ['a'])
+  const retrying = { state: 'RUNNING', trace: expect.stringContaining('ECONNREFUSED') as unknown }
+  const expectRetries = (): Promise<void> =>
+    forEachSink(async (sink) => {
+      if (sink.isLocal) return
+      await vi.waitFor(
+        async () => expect(await site.tasksOf(sink), sink.name).toContainEqual(expect.objectContaining(retrying)),
+        WAIT,
+      )
+    })
+  await duringOutage(() => site.startWorker().then(expectRetries))
+  await forEachSink((sink) => site.expectCaughtUp(sink))
+  await duringOutage(() => site.produce('b').then(expectRetries))
+  await expectRounds(site, ['a', 'b'])
+})

@@ -1,0 +1,123 @@
+/** Sends bulk requests, and resolves the conflicts that arise when offsets are reused. */
+import { isDeepStrictEqual } from 'node:util'
+import { parseJson } from '@ottla/base'
+import type { SinkContext, SinkRecord } from '../../connector.ts'
+import { RetriableError } from '../../errors.ts'
+import { digestOf } from '../../fingerprint.ts'
+import { requireSuccess, type SearchClient } from './client.ts'
+import { linesOf, type Operation } from './document.ts'
+
+const CONFLICT = 409
+/** The errors that a document itself causes. Only these may drop a record. */
+const MALFORMED_ERRORS = new Set([
+  'mapper_parsing_exception',
+  'document_parsing_exception',
+  'strict_dynamic_mapping_exception',
+  'illegal_argument_exception',
+  'action_request_validation_exception',
+])
+/** An index that is blocked or closed, or was deleted a moment ago, can accept the document later. */
+const UNAVAILABLE_ERRORS = new Set(['cluster_block_exception', 'index_closed_exception', 'index_not_found_exception'])
+/** Faults of the index that the server reports as `illegal_argument_exception`. */
+const INDEX_FAULT = /^(?:no write index is defined|pipeline with id|only write ops with an op_type)/
+
+export interface ItemError {
+  readonly type: string
+  readonly reason: string
+}
+
+interface ItemResult {
+  readonly status: number
+  readonly error?: ItemError
+}
+
+interface Conflict {
+  readonly operation: Operation
+  readonly reason: string
+}
+
+interface BulkContext extends Pick<SinkContext<never>, 'confirmOwnership'> {
+  readonly onMalformed: (record: SinkRecord, error: ItemError) => Promise<void>
+}
+
+export class BulkWriter {
+  readonly #client: SearchClient
+  readonly #context: BulkContext
+
+  constructor(client: SearchClient, context: BulkContext) {
+    this.#client = client
+    this.#context = context
+  }
+
+  /** Rejects with a RetriableError if the operations should be sent again. */
+  async write(operations: readonly Operation[]): Promise<void> {
+    const conflicts = await this.#send(operations)
+    const taken = conflicts.map(({ operation }) => operation).filter(({ action }) => action === 'create')
+    const outranked = conflicts.filter(({ operation }) => operation.version?.version_type === 'external_gte')
+    const [remaining] = await this.#send([...(await this.#relocate(taken)), ...(await this.#override(outranked))])
+    if (remaining !== undefined) throw new RetriableError(`another client changes a document: ${remaining.reason}`)
+  }
+
+  /** An id from an offset is taken after a replay, or by a record of another log. That document must be kept. */
+  async #relocate(operations: readonly Operation[]): Promise<Operation[]> {
+    if (operations.length === 0) return []
+    const request = JSON.stringify({ docs: operations.map(({ target }) => target) })
+    const { body } = requireSuccess(await this.#client.request('POST', '/_mget', request), 'to read existing documents')
+    const { docs } = body as { readonly docs: readonly { readonly _source?: unknown; readonly error?: ItemError }[] }
+    return operations.flatMap((operation, at) => {
+      const { target, source } = operation
+      const { _source: stored, error } = docs[at]!
+      if (error !== undefined) throw new RetriableError(`an existing document cannot be read: ${error.reason}`)
+      if (isDeepStrictEqual(stored, parseJson(source!))) return []
+      return { ...operation, action: 'index', target: { ...target, _id: `${target._id}+${digestOf([source])}` } }
+    })
+  }
+
+  /**
+   * Offsets as versions fence delayed requests and replaced tasks. But a higher version can also come from another log,
+   * or from the key's previous partition. The partition's owner therefore overrides it. After a mere replay, that is
+   * harmless, because the newer record follows.
+   */
+  async #override(conflicts: readonly Conflict[]): Promise<Operation[]> {
+    if (conflicts.length > 0) await this.#context.confirmOwnership?.()
+    return conflicts.map(({ operation, reason }) => {
+      // Only the message has the version of a deleted document. It begins with the id, which is untrusted.
+      const version = Number(/.*current version \[(\d+)\]/s.exec(reason)?.[1])
+      if (!Number.isSafeInteger(version)) throw new Error(`a version conflict cannot be resolved: ${reason}`)
+      return { ...operation, version: { version, version_type: 'external_gte' } }
+    })
+  }
+
+  /** Resolves to the conflicts that no later operation on the same document has superseded, in order. */
+  async #send(operations: readonly Operation[]): Promise<Conflict[]> {
+    if (operations.length === 0) return []
+    const response = await this.#client.request('POST', '/_bulk', operations.map(linesOf).join(''))
+    const { errors, items } = requireSuccess(response, 'documents').body as {
+      readonly errors: boolean
+      readonly items: readonly Readonly<Record<string, ItemResult>>[]
+    }
+    if (!errors) return []
+    const results = items.map((item) => Object.values(item)[0]!)
+    for (const [at, result] of results.entries()) checkResult(operations[at]!, result)
+    const conflicts = new Map<string, Conflict[]>()
+    for (const [at, { status, error }] of results.entries()) {
+      const operation = operations[at]!
+      const key = `${operation.target._index}/${operation.target._id}`
+      if (error === undefined) conflicts.delete(key)
+      else if (status !== CONFLICT) await this.#context.onMalformed(operation.record, error)
+      else if (conflicts.has(key)) conflicts.get(key)!.push({ operation, reason: error.reason })
+      else conflicts.set(key, [{ operation, reason: error.reason }])
+    }
+    return [...conflicts.values()].flat()
+  }
+}
+
+/** Throws unless the result is a success, an expected conflict or a malformed document. */
+function checkResult({ action, version, target }: Operation, { status, error }: ItemResult): void {
+  if (status === 429 || status >= 500) throw new RetriableError(`the server is busy: ${error?.reason ?? status}`)
+  if (error === undefined) return
+  if (status === CONFLICT && (action === 'create' || version !== null)) return
+  if (MALFORMED_ERRORS.has(error.type) && !INDEX_FAULT.test(error.reason)) return
+  const message = `the index ${target._index} refuses writes: ${error.type}: ${error.reason}`
+  throw status === CONFLICT || UNAVAILABLE_ERRORS.has(error.type) ? new RetriableError(message) : new Error(message)
+}

@@ -1,0 +1,68 @@
+/** Tracks which log a sink's offsets belong to, so that they are never applied to another one. */
+import { compareLogs, type LogPosition } from '@ottla/base'
+import type { Consumer, Kafka, RecordBatch, TopicPartition } from '@ottla/client'
+import type { TopicOffset } from '../connector.ts'
+
+const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
+
+export class SinkPositions {
+  /** The positions after the last records that were passed to the sink. */
+  readonly #delivered = new Map<string, LogPosition>()
+  /** The offsets after the last written records, until they are committed. */
+  readonly #uncommitted = new Map<string, TopicOffset>()
+
+  get uncommitted(): TopicOffset[] {
+    return [...this.#uncommitted.values()]
+  }
+
+  /** False if the batch may reuse offsets that the sink has already seen. */
+  isContinuedBy(batch: RecordBatch): boolean {
+    const delivered = this.#delivered.get(keyOf(batch))
+    return delivered === undefined || continues(delivered, { ...batch.log, offset: batch.records[0]!.offset })
+  }
+
+  markDelivered(batch: RecordBatch): void {
+    const { offset, leaderEpoch } = batch.records.at(-1)!
+    this.#delivered.set(keyOf(batch), { ...batch.log, offset: offset + 1, leaderEpoch })
+  }
+
+  markWritten(batch: RecordBatch): void {
+    const { topic, partition, offset } = batch.records.at(-1)!
+    this.#uncommitted.set(keyOf(batch), { topic, partition, offset: offset + 1 })
+  }
+
+  markCommitted(): void {
+    this.#uncommitted.clear()
+  }
+
+  forget(partition: TopicPartition): void {
+    this.#delivered.delete(keyOf(partition))
+    this.#uncommitted.delete(keyOf(partition))
+  }
+
+  /**
+   * Omits offsets of logs that the consumer has left, which would make the group skip records of the new log. Commit
+   * the result without awaiting anything in between. The leader epoch lets the next owner detect a truncation.
+   */
+  committable(offsets: readonly TopicOffset[], consumer: Consumer): (TopicOffset & { leaderEpoch: number })[] {
+    return offsets.flatMap((one) => {
+      const delivered = this.#delivered.get(keyOf(one))
+      const current = consumer.logPosition(one)
+      if (delivered === undefined || current === null) return []
+      if (!continues({ ...delivered, offset: one.offset }, current)) return []
+      return { ...one, leaderEpoch: one.offset === delivered.offset ? delivered.leaderEpoch! : -1 }
+    })
+  }
+
+  /** Returns the partitions whose topic was deleted or recreated since their last batch. */
+  async findDeleted(partitions: readonly TopicPartition[], { engine }: Kafka): Promise<TopicPartition[]> {
+    const active = partitions.filter((one) => this.#delivered.has(keyOf(one)))
+    if (active.length > 0) await engine.refresh(active.map(({ topic }) => topic))
+    return active.filter((one) => engine.metadata.topic(one.topic)?.id !== this.#delivered.get(keyOf(one))?.topicId)
+  }
+}
+
+function continues(before: LogPosition, after: LogPosition): boolean {
+  const relation = compareLogs(before, after)
+  return (relation === 'same' || relation === 'unknown') && after.offset >= before.offset
+}
