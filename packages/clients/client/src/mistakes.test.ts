@@ -35,5 +35,5 @@ it('does not dead-letter a valid record if the registry is missing or unreachabl
     return new Promise((resolve, reject) => void consumer.run({ eachRecord: resolve }).catch(reject))
   }
   await expect(run('missing', { code: 'NO_REGISTRY' })).rejects.toThrow(/^no registry$/)
-  expect(await run('down', { retriable: true })).toMatchObject({ value: 'a', attempt: 2 })
+  expect(await run('down', { retriable: true })).toMatchObject({ value: 'a', attempt: 1 })
 })

@@ -16,7 +16,9 @@ test('a standby is not checkpointed before it is restored, even if this member o
     rmSync(path, { recursive: true })
   })
   const clock = { now: () => 0, monotonic: () => 0 }
-  const kafka = { engine: { world: { clock }, metadata: { topic: () => ({ id: 'a' }) } } } as unknown as Kafka
+  const kafka = {
+    engine: { world: { clock }, metadata: { topic: () => ({ id: 'a', partitions: [] }) } },
+  } as unknown as Kafka
   const saved = new SavedState(kafka, 'app', dir)
   const builder = { name: 's', topicConfigs: {} } as StoreBuilder
   const [key, value] = ['k', Buffer.from('v')]

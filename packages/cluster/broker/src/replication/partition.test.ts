@@ -317,9 +317,14 @@ describe('a replicated partition', () => {
     expect(partition.checkReplica(-1)).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   })
 
-  it('tells its log whether another in-sync copy exists', async () => {
+  it('tells its log whether another in-sync copy exists, or may return within a minute', async () => {
+    expect((await led()).log.hasOtherReplica()).toBe(false)
     const replicas = [BROKER, 2]
-    const { partition, log } = await led({ replicas })
+    const log = await openLog(makeDisk())
+    let nowMs = 0
+    const { partition } = lead(log, { replicas }, undefined, () => nowMs)
+    expect(log.hasOtherReplica()).toBe(true)
+    nowMs = 60_000
     expect(log.hasOtherReplica()).toBe(false)
     partition.becomeLeader(registration({ isr: replicas, replicas, partitionEpoch: 1 }))
     expect(log.hasOtherReplica()).toBe(true)
