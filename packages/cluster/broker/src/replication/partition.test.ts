@@ -322,7 +322,7 @@ describe('a replicated partition', () => {
     const replicas = [BROKER, 2]
     const log = await openLog(makeDisk())
     let nowMs = 0
-    const { partition } = lead(log, { replicas }, undefined, () => nowMs)
+    const { partition } = lead(log, { replicas }, undefined, undefined, () => nowMs)
     expect(log.hasOtherReplica()).toBe(true)
     nowMs = 60_000
     expect(log.hasOtherReplica()).toBe(false)
