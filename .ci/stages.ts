@@ -180,6 +180,15 @@ export const stages: readonly Stage[] = [
   interop('operations/metrics', 40, { relatedTo: [...BROKER, ...APP, 'deploy/'] }),
   interop('operations/otlp', 10, { relatedTo: [...BROKER, ...APP] }),
   interop('operations/share-tools', 30, { relatedTo: BROKER }),
+  interop('project/disaster-drill', 180, {
+    covers: [
+      'docs/runbook.md',
+      'interop/project/drill-shop.mjs',
+      'packages/app/cli/src/mirror/',
+      'packages/clients/client/src/admin/mirrors/',
+    ],
+    relatedTo: [...STREAMS, ...SCHEMAS, 'packages/cluster/mirror/', 'packages/services/backup/', 'examples/orders/'],
+  }),
   interop('project/shop', 210, {
     covers: ['examples/orders/', 'docs/tutorial.md'],
     relatedTo: [

@@ -75,6 +75,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'operations/metrics': ['prometheus', 'kcat'],
   'operations/otlp': ['python-otlp'],
   'operations/share-tools': ['kafka'],
+  'project/disaster-drill': [],
   'project/shop': ['postgresql'],
   'protocol/differential': ['kafka'],
   'protocol/scenarios': ['kafka', ...DRIVERS],

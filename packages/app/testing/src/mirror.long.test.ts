@@ -37,7 +37,8 @@ it('the registry of the target has the schemas of the source, and takes new ones
   expect(await (await register(target.registryUrl, 'second')).text()).toContain('read-only mirror')
   const { lastContactMs } = await kafka.admin().mirrors.failover('dr')
   expect(lastContactMs).toBeLessThanOrEqual(target.clock.now())
-  expect(await (await register(target.registryUrl, 'second')).json()).toMatchObject({ id: 2 })
+  const { id } = (await (await register(target.registryUrl, 'second')).json()) as { id: number }
+  expect(id).toBeGreaterThan(10_000)
 })
 
 it('dead letters that were redriven in the source are not redriven again', async () => {

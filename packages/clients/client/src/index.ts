@@ -20,7 +20,7 @@ export type { DeadLetterSummary, ReadDeadLettersOptions } from './admin/dead-let
 export type { GroupDescription, GroupMember } from './admin/group-description.ts'
 export type { ListedGroup, PlannedOffset, ResetTarget } from './admin/groups.ts'
 export type { LagOptions, PartitionLag } from './admin/lag.ts'
-export type { Mirrors, MirrorWaitOptions } from './admin/mirrors/mirrors.ts'
+export type { MirrorPromoteOptions, Mirrors, MirrorWaitOptions } from './admin/mirrors/mirrors.ts'
 export type { MirrorPartitionStatus, MirrorSettings, MirrorStatus } from './admin/mirrors/status.ts'
 export type { ListOffsetsOptions, OffsetPosition, PartitionOffset } from './admin/offsets.ts'
 export { type AdminCallOptions, type OneOrMany, PartialError, partial } from './admin/partial.ts'

@@ -27,6 +27,7 @@ import {
   MIRROR_CONFIG_PREFIX,
 } from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
+import { epochBumpsAfterTruncation } from './mirror-epochs.ts'
 import type { ControllerOptions } from './options.ts'
 import type { ControllerState } from './state.ts'
 import { validateTopicName } from './topic-names.ts'
@@ -148,7 +149,10 @@ export class ConfigControl {
     this.#checkName(type, name)
     this.#validate(type, name, all)
     this.#checkExists(type, name)
-    return changed.map(([key, value]) => this.#record(type, name, key, value))
+    return changed.flatMap(([key, value]) => [
+      ...epochBumpsAfterTruncation(this.#state, key, current.get(key), value),
+      this.#record(type, name, key, value),
+    ])
   }
 
   /** With eligible leader replicas (ELR), all brokers must use the same min.insync.replicas. */

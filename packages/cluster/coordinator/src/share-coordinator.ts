@@ -17,6 +17,7 @@ import {
   type ReadShareGroupStateSummaryRequest,
   type ReadShareGroupStateSummaryResponse,
   type ShareRecord,
+  type ShareSnapshotValue,
   type WriteShareGroupStateRequest,
   type WriteShareGroupStateResponse,
 } from '@ottla/protocol'
@@ -150,8 +151,8 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
     const topics = await this.#mapPartitions(request, (shard, key) => {
       const state = shard.summary(key) ?? NO_STATE
       if ('errorCode' in state) return { records: [], reply: state }
-      const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = state
-      return { records: [], reply: { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } }
+      const { stateEpoch, leaderEpoch } = state
+      return { records: [], reply: { stateEpoch, leaderEpoch, ...progressOf(state) } }
     })
     return summaryResponse(topics)
   }
@@ -178,5 +179,27 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
         return { partition, ...('error' in result ? failure(result.error) : result.reply) }
       }),
     }))
+  }
+}
+
+/** The delivery states Acknowledged and Archived (KIP-932). */
+const TERMINAL_STATES: ReadonlySet<number> = new Set([2, 4])
+
+type Progress = Pick<ShareSnapshotValue, 'startOffset' | 'deliveryCompleteCount'>
+
+/**
+ * A leader advances its start offset only after an acknowledgement is stored, so the stored offset lags by one write.
+ * Mirrors and backups that copied it would deliver the finished records again.
+ */
+function progressOf(state: Progress & Partial<Pick<ShareSnapshotValue, 'stateBatches'>>): Progress {
+  let { startOffset } = state
+  for (const { firstOffset, lastOffset, deliveryState } of state.stateBatches ?? []) {
+    if (firstOffset > startOffset || !TERMINAL_STATES.has(deliveryState)) break
+    startOffset = Math.max(startOffset, lastOffset + 1)
+  }
+  const count = state.deliveryCompleteCount
+  return {
+    startOffset,
+    deliveryCompleteCount: count < 0 ? count : Math.max(0, count - (startOffset - state.startOffset)),
   }
 }

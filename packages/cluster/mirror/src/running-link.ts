@@ -4,6 +4,7 @@ import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName 
 import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import { Fetchers } from './copy/fetchers.ts'
 import { MirroredPartition } from './copy/mirrored-partition.ts'
+import { switchRecordOf } from './copy/switch-record.ts'
 import { Loop } from './loop.ts'
 import { Source } from './source.ts'
 import type { StatusTopic } from './status-topic.ts'
@@ -58,6 +59,10 @@ export class RunningLink {
       ([, topicState]) => topicState.linkId === link.id && topicState.writableTopicId === undefined,
     )
     const total = this.#updatePartitions(active)
+    const { topics } = this.#world.broker.metadata.image
+    for (const [{ topic, index }, mirrored] of this.#partitions) {
+      if (index === 0) mirrored.switchRecord = switchRecordOf(topic, link, topicStates, topics)
+    }
     this.#fetchers.bytesPerSecond =
       ((link.bytesPerSecond ?? Infinity) * Math.max(1, this.#partitions.size)) / Math.max(1, total)
     this.#fetchers.assign([...this.#partitions.values()])

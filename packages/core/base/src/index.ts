@@ -117,6 +117,14 @@ export type {
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
 export { SortedMap } from './sorted-map.ts'
 export { compareStrings, splitList } from './strings.ts'
+export {
+  LEDGER_HANDOVER_PREFIX,
+  type LedgerHandover,
+  ledgerHandoverRecord,
+  parseSchemaIdGap,
+  type SwitchRecord,
+  schemaIdGapRecord,
+} from './switch-records.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'
 export { TokenBucket } from './token-bucket.ts'

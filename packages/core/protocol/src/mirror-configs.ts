@@ -36,6 +36,8 @@ export interface MirrorLink {
   readonly acls: boolean
   /** The cluster-wide rate limit. */
   readonly bytesPerSecond?: number
+  /** Set with `stopping` if a promotion has copied everything. */
+  readonly isPromoted?: boolean
 }
 
 /** Makes a topic a mirror topic. It is written before the topic is created. Lists have an entry for each partition. */
@@ -87,6 +89,7 @@ const LINK_FIELDS: Readonly<Record<keyof MirrorLink, Check>> = {
   schemas: isBoolean,
   acls: isBoolean,
   bytesPerSecond: optional((value) => isCount(value) && value !== 0),
+  isPromoted: optional(isBoolean),
 }
 
 const TOPIC_STATE_FIELDS: Readonly<Record<keyof MirrorTopicState, Check>> = {

@@ -393,7 +393,7 @@ export class Registry {
     const holder = sharedId === null ? undefined : this.#state.contexts.get(context)?.byId.get(sharedId)?.[0]
     if (holder !== undefined && canonicalContent(holder) !== canonicalContent(content))
       throw invalidSchema('a different contract has the same GUID. Add any property to the metadata of this one')
-    if (requested === null) return sharedId ?? (this.#state.contexts.get(context)?.lastId ?? 0) + 1
+    if (requested === null) return sharedId ?? this.#state.nextId(context)
     const [other] = this.#state.contexts.get(context)?.byId.get(requested) ?? []
     if (other === undefined || other.guid === guidOf(content)) return requested
     throw new RegistryError(42207, `the id ${requested} belongs to another schema, of "${other.subject}"`)

@@ -37,6 +37,10 @@ export class SchemaLog {
         if (kind === TICKET_PREFIX) proofs.tickets.add(hash!)
         state.apply(key, value, timestamp)
       },
+      replace: (replay) => {
+        state.clear()
+        replay()
+      },
     })
     return new SchemaLog(log, state, proofs)
   }

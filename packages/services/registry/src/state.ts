@@ -1,5 +1,5 @@
 /** The content of `_schemas` in memory. */
-import { checkJsonSize } from '@ottla/base'
+import { checkJsonSize, parseSchemaIdGap } from '@ottla/base'
 import { isObject, type JsonObject, sortedJson } from '@ottla/schema'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
 import { guidOf } from './guid.ts'
@@ -7,6 +7,8 @@ import { DEFAULT_CONTEXT, parseSubject } from './subject-name.ts'
 
 /** The key for settings of the whole registry. No subject has an empty name. */
 const GLOBAL = ''
+/** Leaves room below 2^31, the limit of the wire format. */
+const MAX_ID_FLOOR = 2_000_000_000
 
 interface Context {
   readonly byId: Map<number, Version[]>
@@ -24,6 +26,18 @@ export class State {
   readonly #modes = new Map<string, Mode>()
   /** Keys as other registries wrote them. Equivalent keys can differ in their properties. */
   readonly #writtenKeys = new Map<string, string>()
+  /** Ids up to this one may have been assigned by the cluster that this one has replaced. */
+  #idFloor = 0
+
+  clear(): void {
+    for (const map of [this.subjects, this.contexts, this.#settings, this.#modes, this.#writtenKeys]) map.clear()
+    this.#context(DEFAULT_CONTEXT)
+    this.#idFloor = 0
+  }
+
+  nextId(context: string): number {
+    return Math.max(this.#idFloor, this.contexts.get(context)?.lastId ?? 0) + 1
+  }
 
   /** Returns the existing spelling of an equivalent key, so that compaction matches it. */
   keyText(key: JsonObject): string {
@@ -36,6 +50,7 @@ export class State {
     checkJsonSize(valueText ?? '')
     const key = JSON.parse(keyText) as unknown
     const value = valueText === null ? null : (JSON.parse(valueText) as unknown)
+    if (value !== null) this.#skipIds(parseSchemaIdGap(keyText))
     if (!isObject(key) || key['keytype'] === 'NOOP' || (value !== null && !isObject(value))) return
     const subject = typeof key['subject'] === 'string' ? key['subject'] : GLOBAL
     this.#writtenKeys.set(canonicalKey(key), keyText)
@@ -70,6 +85,15 @@ export class State {
   /** Finds the id of a schema with the same content in a context. */
   idOf(context: string, guid: string): number | null {
     return this.contexts.get(context)?.idsByGuid.get(guid) ?? null
+  }
+
+  #skipIds(count: number): void {
+    if (count === 0) return
+    for (const { lastId } of this.contexts.values()) {
+      // An imported id near the limit must not exhaust the ids of all contexts.
+      if (lastId < MAX_ID_FLOOR) this.#idFloor = Math.max(this.#idFloor, lastId)
+    }
+    this.#idFloor = Math.min(this.#idFloor + count, MAX_ID_FLOOR)
   }
 
   #context(name: string): Context {

@@ -1,6 +1,6 @@
 /** `ottla mirror reverse`. */
 
-import { open } from 'node:fs/promises'
+import { open, rm } from 'node:fs/promises'
 import { isKeyTopic } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { beginReverse, planReverse, type ReversePlan, readRanges } from '@ottla/client/internal'
@@ -11,6 +11,7 @@ import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { escapeControls, note, pluralize, print, printRows } from '../client/print.ts'
 import { recordToJson } from '../client/record-json.ts'
 import { mirrorSubcommand, type SourceOptions, withSource, withSourceKafka } from './common.ts'
+import { printDependentState } from './reverse-report.ts'
 import { changesOf, withConnection } from './settings.ts'
 
 interface ReverseOptions extends SourceOptions, ConfirmOptions {
@@ -32,15 +33,16 @@ export function addReverse(command: Command): void {
   )
   withConnection(withSource(reverse), 'this cluster as the old source reaches it (default: the address of -b)')
     .option('--save <file>', 'first saves the records that only the old source has, for `ottla produce --json`')
-    .option('--dry-run', 'only shows these records')
+    .option('--dry-run', 'only lists what would be lost, changed or left behind')
     .option('-y, --yes', 'do not ask')
     .action(async (name: string, options: ReverseOptions) => {
       const from = ((await resolveCluster(options)).options.brokers as readonly string[]).join(',')
       const connection = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
       await withKafka(options, async (current) => {
         await withSourceKafka(await current.admin().mirrors.describe(name), options, async (oldSource) => {
-          const plan = await planReverse(current.admin(), oldSource.admin(), name)
+          const plan = await planReverse(current, oldSource, name)
           await printDivergentRecords(oldSource, plan.extra)
+          await printDependentState(oldSource, plan)
           if (options.save === undefined && options.dryRun !== true) checkNoKeys(plan.extra)
           const loss = plan.extra.length === 0 ? '' : ', and removes the records above from it'
           if (
@@ -50,7 +52,7 @@ export function addReverse(command: Command): void {
             ))
           )
             return
-          const begin = () => beginReverse(oldSource.admin(), name, plan, { from, ...Object.fromEntries(connection) })
+          const begin = () => beginReverse(oldSource, name, plan, { from, ...Object.fromEntries(connection) })
           await beginAndSave(oldSource, name, plan, begin, options.save)
           await oldSource.admin().mirrors.resume(name)
           print(`the old source now has the mirror ${name} of this cluster\n`)
@@ -84,24 +86,33 @@ async function beginAndSave(
       : await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
           throw new CliError(`${path} cannot be created (${error.code}). Nothing was changed`, { exitCode: 2 })
         })
-  const extra = await begin()
-  if (file === null && JSON.stringify(extra) !== JSON.stringify(plan.extra)) {
-    const next = `Its topics are read-only now, and nothing was removed. Run \`ottla mirror reverse ${name}\` again`
-    throw new CliError(`the old source has received more records in the meantime. ${next}`)
+  try {
+    if (JSON.stringify(await begin()) !== JSON.stringify(plan.extra)) {
+      const next = `Its topics are read-only now, and nothing was removed. Run \`ottla mirror reverse ${name}\` again`
+      throw new CliError(`the old source has received more records in the meantime. ${next}`)
+    }
+  } catch (error) {
+    // The empty file would block the next attempt.
+    await file?.close()
+    if (path !== undefined) await rm(path)
+    throw error
   }
   if (file === null) return
   let count = 0
-  // An open transaction would hide all later records, so the file also has the records of aborted transactions.
-  await readRanges(
-    oldSource,
-    extra,
-    async (records) => {
-      await file.appendFile(records.map(recordToJson).join(''))
-      count += records.length
-      return null
-    },
-    { isolationLevel: 'read_uncommitted' },
-  )
+  // One call reads at most one range of each partition.
+  for (const ranges of [...plan.aborted.map((range) => [range]), plan.extra]) {
+    // An open transaction would hide all later records, so the file also has the records of aborted transactions.
+    await readRanges(
+      oldSource,
+      ranges,
+      async (records) => {
+        await file.appendFile(records.map(recordToJson).join(''))
+        count += records.length
+        return null
+      },
+      { isolationLevel: 'read_uncommitted' },
+    )
+  }
   await file.sync()
   print(`saved ${pluralize(count, 'record')} to ${path}\n`)
 }

@@ -11,6 +11,7 @@ import {
   printRows,
   withOutput,
 } from '../client/print.ts'
+import { printList } from './losses.ts'
 
 const MAX_REASONS = 10
 
@@ -45,6 +46,7 @@ export function addStatus(command: Command): void {
         })
       }
       if (output === 'table') for (const one of all) noteProblems(one)
+      if (output === 'table' && name !== undefined) printList('A switch would leave behind', all[0]!.leftBehind)
     })
 }
 

@@ -4,33 +4,38 @@ import type { Kafka, MirrorStatus } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
-import { confirm } from '../client/confirm.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { escapeControls, note, pluralize, print } from '../client/print.ts'
 import { mirrorSubcommand } from './common.ts'
+import { printLosses } from './losses.ts'
 import { ago } from './status.ts'
 
-interface SwitchOptions extends ClusterOptions {
-  readonly yes?: boolean
+interface SwitchOptions extends ClusterOptions, ConfirmOptions {
+  readonly acceptGaps?: boolean
   readonly timeout?: string
 }
 
 /** Waits shorter than this are not reported. */
 const NOTE_AFTER_MS = 700
+const DRY_RUN = ['--dry-run', 'only lists what would be lost or left behind'] as const
 
 export function addSwitch(command: Command): void {
   mirrorSubcommand(command, 'promote', 'the planned switch: makes the topics writable when nothing is missing')
     .option('--timeout <duration>', 'cancels the promotion after this time, such as 5m (default: no limit)')
+    .option('--accept-gaps', 'promotes even if the mirror may have missed records or tombstones')
+    .option(...DRY_RUN)
     .option('-y, --yes', 'has no effect, because this command does not ask')
     .action(async (name: string, options: SwitchOptions) => {
       const signal = options.timeout === undefined ? undefined : AbortSignal.timeout(parseDuration(options.timeout))
-      await withKafka(options, (kafka) => promote(kafka, name, signal))
+      await withKafka(options, (kafka) => promote(kafka, name, options, signal))
     })
   mirrorSubcommand(command, 'failover', 'makes the topics writable now, also if the source is gone', ' --yes')
+    .option(...DRY_RUN)
     .option('-y, --yes', 'do not ask')
     .action(async (name: string, options: SwitchOptions) => {
       await withKafka(options, async (kafka) => {
         const { mirrors } = kafka.admin()
-        await confirmStop(await mirrors.describe(name), options)
+        if (!(await confirmStop(await mirrors.describe(name), options))) return
         printStop(await mirrors.failover(name, { onStatus: createWaitReporter() }))
       })
     })
@@ -46,15 +51,31 @@ export function addSwitch(command: Command): void {
     })
 }
 
-async function promote(kafka: Kafka, name: string, signal: AbortSignal | undefined): Promise<void> {
+async function promote(
+  kafka: Kafka,
+  name: string,
+  { dryRun, acceptGaps = false }: SwitchOptions,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   const { mirrors } = kafka.admin()
+  if (dryRun === true) {
+    const status = await mirrors.describe(name)
+    print(`${lagText(status)}.\n`)
+    printLosses(status, 'promote')
+    return note('Nothing was changed.')
+  }
+  const complete = async (until: { signal?: AbortSignal }): Promise<void> => {
+    const status = await mirrors.promote(name, { onStatus: createWaitReporter(), acceptGaps, ...until })
+    printStop(status)
+    printLosses(status, 'promote')
+  }
   note(`The brokers continue if this command ends. \`ottla mirror resume ${name}\` cancels the promotion.`)
   try {
-    printStop(await mirrors.promote(name, { onStatus: createWaitReporter(), ...(signal && { signal }) }))
+    await complete(signal ? { signal } : {})
   } catch (error) {
     if (signal?.aborted !== true) throw error
     const { state, waitingFor } = await mirrors.describe(name)
-    if (state !== 'promoting') return printStop(await mirrors.promote(name, { onStatus: createWaitReporter() }))
+    if (state !== 'promoting') return await complete({})
     await mirrors.resume(name)
     throw new CliError(`the promotion is cancelled. It waited for ${escapeControls(waitingFor ?? 'the brokers')}`, {
       exitCode: 6,
@@ -62,12 +83,13 @@ async function promote(kafka: Kafka, name: string, signal: AbortSignal | undefin
   }
 }
 
-async function confirmStop(status: MirrorStatus, { yes }: SwitchOptions): Promise<void> {
-  if (status.state === 'stopped') return
-  await confirm(
-    `This stops the mirror ${status.name} for good, and aborts its open transactions. ${lagText(status)}`,
-    yes,
-  )
+/** Resolves to false in a dry run. */
+async function confirmStop(status: MirrorStatus, options: SwitchOptions): Promise<boolean> {
+  if (status.state === 'stopped') return true
+  print(`${lagText(status)}.\n`)
+  printLosses(status, 'failover')
+  print('\n')
+  return await confirmChange(`This stops the mirror ${status.name} for good, and aborts its open transactions`, options)
 }
 
 function lagText({ lag, lastContactMs }: MirrorStatus): string {

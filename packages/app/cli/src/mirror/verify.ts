@@ -4,7 +4,7 @@ import { type Comparison, comparePartition } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { withKafka } from '../client/cluster.ts'
-import { note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
+import { escapeControls, note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
 import { mirrorSubcommand, type SourceOptions, withSource, withSourceKafka } from './common.ts'
 
@@ -14,9 +14,12 @@ export function addVerify(command: Command): void {
   withOutput(
     withSource(mirrorSubcommand(command, 'verify', 'compares the checksums of all batches on both sides')),
   ).action(async (name: string, options: SourceOptions & OutputOptions) => {
-    const rows = await withKafka(options, async (kafka) => {
+    const { rows, problems } = await withKafka(options, async (kafka) => {
       const status = await kafka.admin().mirrors.describe(name)
-      return await withSourceKafka(status, options, (source) => compare(source, kafka, status))
+      return {
+        problems: problemsOf(status),
+        rows: await withSourceKafka(status, options, (source) => compare(source, kafka, status)),
+      }
     })
     printRows(rows, options.output, {
       TOPIC: (row) => row.topic,
@@ -29,9 +32,24 @@ export function addVerify(command: Command): void {
       RESULT: ({ difference }) => (difference === null ? 'ok' : `offset ${difference.offset}: ${difference.reason}`),
     })
     const different = rows.filter(({ difference }) => difference !== null).length
+    // This is not a failure, because each cluster applies retention to its own segments.
+    for (const { topic, partition, expired } of rows.filter((row) => row.expired > 0))
+      note(
+        `${topic}-${partition}: the mirror has already deleted ${pluralize(expired, 'offset')} that the source retains`,
+      )
+    for (const problem of problems) note(escapeControls(problem))
     if (different > 0) throw new CliError(`the mirror differs from its source in ${pluralize(different, 'partition')}`)
+    if (problems.length > 0) throw new CliError('the compared records match, but the mirror is incomplete')
     note(`The mirror is a prefix of its source in ${pluralize(rows.length, 'partition')}.`)
   })
+}
+
+/** What a comparison of the existing records cannot reveal. */
+function problemsOf({ problems, partitions }: MirrorStatus): string[] {
+  const stalled = partitions
+    .filter(({ state }) => state === 'failed' || state === 'waiting')
+    .map(({ topic, partition, reason }) => `${topic}-${partition} is not being copied: ${reason}`)
+  return [...problems, ...stalled, ...(partitions.length === 0 ? ['no topic is mirrored'] : [])]
 }
 
 /** The offsets that both sides should have. After a switch, they end where the mirror has stopped. */
@@ -58,6 +76,8 @@ async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStat
       from,
       to,
       notCopied,
+      expired: Math.max(0, starts[at]!.offset - sourceStarts[at]!.offset),
+      isStopped: state === 'stopped',
       sourceEnd: sourceEnds[at]!.offset,
       isCompacted: compacted.has(topic),
     }
@@ -77,6 +97,8 @@ async function compare(source: Kafka, mirror: Kafka, status: MirrorStatus) {
       const to = Math.min(range.to, range.sourceEnd)
       const result = await comparePartition({ source: source.engine, mirror: mirror.engine }, { ...range, to })
       if (to < range.to) result.difference ??= { offset: to, reason: 'the source ends here, and the mirror has more' }
+      if (range.isStopped && range.notCopied > 0)
+        result.difference ??= { offset: to, reason: 'the mirror has stopped here, and the source has more' }
       results[at] = result
       progress.done += range.to - range.from
     }

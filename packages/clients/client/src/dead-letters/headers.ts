@@ -114,3 +114,9 @@ export function isDeadLetterTopic(name: string): boolean {
   if (isRedriveHelper(name)) return false
   return /(?:^|[._-])(?:dlq|dlt|dead[._-]?letters?(?:[._-]queue)?)(?:$|[._-])|[._-]dead$/i.test(name)
 }
+
+/** The inverse of `ledgerTopicOf`. Returns null for any other name. */
+export function topicOfLedger(name: string): string | null {
+  const suffix = ledgerTopicOf('')
+  return name.endsWith(suffix) ? name.slice(0, -suffix.length) : null
+}

@@ -3,10 +3,11 @@
  * could not do that: they expire, and they cannot omit the records of other groups.
  *
  * The key of an entry is `TOPIC-ID/PARTITION/FIRST-OFFSET`, and its value is a JSON list of spans. A topic that is
- * recreated has another id, so old entries do not count for it. A mirror has another id too, but the entries of its
- * source count.
+ * recreated has another id, so old entries do not count for it. A mirrored or restored topic has another id too, and
+ * inherits the entries of its source up to the offsets that were copied (`LedgerHandover`).
  */
-import type { BatchLimits } from '@ottla/protocol'
+import { LEDGER_HANDOVER_PREFIX, type LedgerHandover } from '@ottla/base'
+import type { BatchLimits, MirrorTopicState } from '@ottla/protocol'
 import { Mirrors } from '../admin/mirrors/mirrors.ts'
 import { type AdminCallOptions, partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
@@ -24,6 +25,15 @@ export type Span = readonly [from: number, to: number]
 /** Bounds the time for which one hostile batch can block the console. */
 export const SMALL_BATCH_LIMITS: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
 const MAX_SPANS = 2_000_000
+const MAX_KEY_LENGTH = 100
+/** Each handover visits all spans, so forged ones could otherwise take quadratic time. */
+const MAX_HANDOVER_WORK = 10 * MAX_SPANS
+
+interface Entry {
+  readonly topicId: string
+  readonly partition: number
+  readonly spans: readonly Span[]
+}
 
 export class Ledger {
   readonly #engine: Engine
@@ -32,12 +42,13 @@ export class Ledger {
   readonly name: string
   /** Sorted, non-adjacent spans by partition. */
   readonly #spans = new Map<number, Span[]>()
-  /** The partition and the last offset of each entry, by its key. */
-  readonly #entries = new Map<string, { readonly partition: number; readonly to: number }>()
+  /** The entries of all topic ids, by key. */
+  readonly #entries = new Map<string, Entry>()
   #spanCount = 0
-  /** The id of the topic that this one mirrors. undefined until an entry has an unknown id. */
-  #sourceId: string | null | undefined
-  #hasUnknownId = false
+  #handoverWork = 0
+  #hasChanged = false
+  /** Identifies the source of a topic that has no handover yet. null unless an entry has another topic id. */
+  #source: MirrorTopicState | null = null
   #exists = false
   readonly #reader: TopicReader
 
@@ -52,6 +63,12 @@ export class Ledger {
       isStrict: true,
       batchLimits: SMALL_BATCH_LIMITS,
       apply: ({ key, value }) => this.#add(String(key), value),
+      reset: () => {
+        this.#entries.clear()
+        this.#spanCount = 0
+        this.#handoverWork = 0
+        this.#hasChanged = true
+      },
     })
   }
 
@@ -90,7 +107,9 @@ export class Ledger {
   /** Returns up to 1000 tombstones for entries whose dead letters have been deleted. */
   tombstones(logRanges: readonly Range[]): ProducerRecord[] {
     const starts = new Map(logRanges.map(({ partition, from }) => [partition, from]))
-    const old = [...this.#entries].filter(([, { partition, to }]) => to <= (starts.get(partition) ?? 0))
+    const old = [...this.#entries].filter(
+      ([, entry]) => (this.#validSpans(entry).at(-1)?.[1] ?? Infinity) <= (starts.get(entry.partition) ?? 0),
+    )
     return old.slice(0, 1000).map(([key]) => ({ partition: 0, key, value: null }))
   }
 
@@ -121,20 +140,28 @@ export class Ledger {
     await advance().catch((error: unknown) => {
       throw error instanceof KafkaError && error.code === 'CORRUPT_MESSAGE' ? this.#invalidEntryError() : error
     })
-    if (this.#hasUnknownId && this.#sourceId === undefined) {
-      this.#sourceId = await this.#findSourceId()
-      const end = this.#reader.position(0)
-      if (this.#sourceId !== null) this.#reader.rewind()
-      await this.readTo(end)
+    const hasOtherId = [...this.#entries.values()].some(({ topicId }) => topicId !== this.#topicInfo.id)
+    if (!this.#hasChanged && !hasOtherId) return
+    this.#source = hasOtherId ? await this.#findSource() : null
+    this.#hasChanged = false
+    this.#spans.clear()
+    for (const [partition, entries] of Map.groupBy(this.#entries.values(), (entry) => entry.partition)) {
+      this.#spans.set(partition, mergeSpans(entries.flatMap((entry) => this.#validSpans(entry))))
     }
-    for (const [partition, spans] of this.#spans) this.#spans.set(partition, mergeSpans(spans))
   }
 
-  async #findSourceId(): Promise<string | null> {
+  #validSpans({ topicId, partition, spans }: Entry): readonly Span[] {
+    if (topicId === this.#topicInfo.id) return spans
+    if (topicId !== this.#source?.sourceTopicId) return []
+    const { stoppedAt } = this.#source
+    return stoppedAt === undefined ? spans : spansBelow(spans, stoppedAt[partition] ?? 0)
+  }
+
+  async #findSource(): Promise<MirrorTopicState | null> {
     const { id, name } = this.#topicInfo
     try {
       const topicState = (await new Mirrors(this.#engine).stored(this.#options)).topicStates.get(name)
-      return topicState !== undefined && (topicState.writableTopicId ?? id) === id ? topicState.sourceTopicId : null
+      return topicState !== undefined && (topicState.writableTopicId ?? id) === id ? topicState : null
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
       const message =
@@ -145,18 +172,26 @@ export class Ledger {
   }
 
   #add(key: string, value: Buffer | null): void {
-    const [id, number] = key.split('/')
-    if (id !== this.#topicInfo.id && id !== this.#sourceId) return void (this.#hasUnknownId = true)
+    this.#hasChanged = true
     if (value === null) return void this.#entries.delete(key)
+    if (key.startsWith(LEDGER_HANDOVER_PREFIX)) return this.#handOver(JSON.parse(String(value)) as LedgerHandover)
+    const [topicId, partition] = key.split('/')
+    if (partition === undefined || key.length > MAX_KEY_LENGTH) return
     const spans: unknown = JSON.parse(String(value))
     if (!isSpanList(spans)) throw this.#invalidEntryError()
     this.#spanCount += spans.length
     if (this.#spanCount > MAX_SPANS) throw this.#invalidEntryError()
-    const partition = Number(number)
-    const known = this.#spans.get(partition) ?? []
-    for (const span of spans) known.push(span)
-    this.#spans.set(partition, known)
-    this.#entries.set(key, { partition, to: spans.at(-1)![1] })
+    this.#entries.set(key, { topicId: topicId!, partition: Number(partition), spans })
+  }
+
+  /** Topics are copied independently, so an entry can cover offsets that were lost and now hold other dead letters. */
+  #handOver({ from, to, ends }: LedgerHandover): void {
+    this.#handoverWork += this.#spanCount
+    if (this.#handoverWork > MAX_HANDOVER_WORK || !ends.every(Number.isSafeInteger)) throw this.#invalidEntryError()
+    for (const [key, { topicId, partition, spans }] of this.#entries) {
+      if (topicId === from)
+        this.#entries.set(key, { topicId: to, partition, spans: spansBelow(spans, ends[partition] ?? 0) })
+    }
   }
 
   #invalidEntryError(): KafkaError {
@@ -170,6 +205,10 @@ export class Ledger {
 function isSpanList(json: unknown): json is Span[] {
   const isSpan = (one: unknown): boolean => Array.isArray(one) && one.length === 2 && one.every(Number.isSafeInteger)
   return Array.isArray(json) && json.length > 0 && json.every(isSpan)
+}
+
+function spansBelow(spans: readonly Span[], end: number): Span[] {
+  return spans.filter(([from]) => from < end).map(([from, to]) => [from, Math.min(to, end)])
 }
 
 function mergeSpans(spans: readonly Span[]): Span[] {

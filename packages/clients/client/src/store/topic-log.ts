@@ -1,17 +1,28 @@
+import { sleep } from '@ottla/base'
 import type { Consumer } from '../consumer/consumer.ts'
 import type { Kafka } from '../kafka.ts'
 import type { Producer } from '../producer/producer.ts'
 import { type CompactedTopic, prepareCompacted, retryOnUnknownTopic } from './compacted-topic.ts'
 import { TopicReader, type TopicReaderOptions } from './topic-reader.ts'
 
-export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions, 'reset'> {
+export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions, 'reset' | 'failsIfRecreated'> {
   /** Receives each record that has a key, in partition order. If it throws, the record is skipped with a warning. */
   readonly apply: (
     key: string,
     value: string | null,
     at: { readonly offset: number; readonly timestamp: number },
   ) => void
+  /**
+   * An alternative to `reset` for state that is read without `catchUp`. After a truncation, the old state stays until
+   * the whole topic is fetched again. This function must then discard the state and call `replay`, which applies all
+   * records synchronously, so a partial state is never visible. A recreated topic remains an error.
+   */
+  readonly replace?: (replay: () => void) => void
 }
+
+type Entry = Parameters<TopicLogOptions['apply']>
+
+const RELOAD_BACKOFF_MS = 500
 
 /**
  * Keeps the state of an application in a compacted topic: follows the topic from its start, and writes to it. Several
@@ -24,15 +35,26 @@ export class TopicLog {
   readonly #reader: TopicReader
   readonly #consumer: Consumer
   readonly #producer: Producer
+  readonly #world: Kafka['engine']['world']
+  readonly #options: TopicLogOptions
+  /** The records that are waiting for `replace`. null unless the topic is being reloaded. */
+  #staged: Entry[] | null = null
 
-  private constructor(kafka: Kafka, { topic, partitions, apply, reset }: TopicLogOptions) {
+  private constructor(kafka: Kafka, options: TopicLogOptions) {
+    const { topic, partitions, apply, reset, replace, failsIfRecreated } = options
+    this.#world = kafka.engine.world
+    this.#options = options
     this.#target = partitions === undefined ? { partition: 0 } : {}
     this.#topic = topic
     this.#reader = new TopicReader(kafka.engine, {
       topic,
-      reset,
+      reset: replace === undefined ? reset : () => void this.#reloadInBackground(),
+      failsIfRecreated: failsIfRecreated ?? replace !== undefined,
       apply: ({ key, value, offset, timestamp }) => {
-        if (key !== null) apply(String(key), value === null ? null : String(value), { offset, timestamp })
+        if (key === null) return
+        const entry: Entry = [String(key), value === null ? null : String(value), { offset, timestamp }]
+        if (this.#staged === null) apply(...entry)
+        else this.#staged.push(entry)
       },
     })
     this.#consumer = kafka.consumer({
@@ -55,12 +77,14 @@ export class TopicLog {
     log.#reader.follow(log.#consumer)
     // This does not wait for the open transaction of another application, which may take a minute.
     await log.#reader.catchUp()
+    await log.#completeReload()
     return log
   }
 
   /** Resolves when all records that the topic has now were applied. Waits for the end of open transactions. */
   async catchUp(): Promise<void> {
     await this.#reader.catchUp({ isolation: 'uncommitted' })
+    await this.#completeReload()
   }
 
   /** Writes records in this order. Resolves when they were applied. */
@@ -72,10 +96,42 @@ export class TopicLog {
       records.map(([key, value]) => ({ key, value, ...this.#target })),
     )
     for (const { partition, offset } of stored) await this.#reader.readTo(partition, offset! + 1)
+    await this.#completeReload()
   }
 
   async close(): Promise<void> {
     await this.#consumer.close()
     await this.#producer.close()
+  }
+
+  async #reloadInBackground(): Promise<void> {
+    const staged: Entry[] = []
+    this.#staged = staged
+    while (this.#staged === staged && !this.#reader.hasStopped) {
+      // Callers of `catchUp` and `append` receive a persistent error themselves.
+      await this.#completeReload().catch(() => sleep(this.#world.clock, RELOAD_BACKOFF_MS))
+    }
+  }
+
+  async #completeReload(): Promise<void> {
+    while (this.#staged !== null) {
+      const staged = this.#staged
+      await this.#reader.catchUp()
+      if (this.#staged !== staged) continue
+      this.#staged = null
+      this.#options.replace!(() => this.#replay(staged))
+    }
+  }
+
+  #replay(entries: readonly Entry[]): void {
+    let count = 0
+    for (const entry of entries) {
+      try {
+        this.#options.apply(...entry)
+      } catch {
+        count++
+      }
+    }
+    if (count > 0) this.#world.logger.log('warn', 'invalid records are skipped', { topic: this.#topic, count })
   }
 }

@@ -20,6 +20,8 @@ export interface TopicReaderOptions {
   readonly apply: (record: ConsumerRecord) => void
   /** Discards the state before the topic is replayed. Without it, a recreated or truncated topic is an error. */
   readonly reset?: (() => void) | undefined
+  /** Treats a recreated topic as an error despite `reset`, because the state in memory may be the last copy. */
+  readonly failsIfRecreated?: boolean | undefined
   /**
    * Fails with CORRUPT_MESSAGE at an invalid record or an oversized batch. By default they are skipped with a warning,
    * because one foreign record must not stop every program that shares the topic. A wrong checksum always fails.
@@ -90,6 +92,7 @@ export class TopicReader {
    */
   async catchUp(options: ListOffsetsOptions = {}): Promise<void> {
     if (this.#consumer === null) return await retryOnUnknownTopic(this.#engine, () => this.#fetchToEnd(options))
+    const generation = this.#generation
     const ends = await new Offsets(this.#engine).list(this.#options.topic, 'end', {
       isolation: 'committed',
       ...options,
@@ -97,7 +100,9 @@ export class TopicReader {
     const info = this.#engine.metadata.topic(this.#options.topic)
     this.checkTopicId(info)
     if (info !== null) await this.#checkTruncation(info, options)
-    for (const { partition, offset } of ends) await this.#awaitConsumer(partition, offset)
+    for (const { partition, offset } of ends) await this.#awaitConsumer(partition, offset, generation)
+    // The topic is being reloaded, and may never reach these end offsets again.
+    if (generation !== this.#generation) await this.catchUp(options)
   }
 
   /** For on-demand readers: resolves to false if the topic is missing. The state stays, because the broker may lag. */
@@ -113,8 +118,15 @@ export class TopicReader {
 
   /** Applies the records below `offset`. Waits for the transactions that are open there. */
   async readTo(partition: number, offset: number, options: AdminCallOptions = {}): Promise<void> {
-    if (this.#consumer !== null) await this.#awaitConsumer(partition, offset)
-    else await this.#mutex.runExclusive(() => this.#fetch(partition, offset, options))
+    if (this.#consumer === null) return await this.#mutex.runExclusive(() => this.#fetch(partition, offset, options))
+    const generation = this.#generation
+    await this.#awaitConsumer(partition, offset, generation)
+    if (generation !== this.#generation) await this.catchUp({ isolation: 'uncommitted' })
+  }
+
+  /** True once the followed consumer has failed or was closed. */
+  get hasStopped(): boolean {
+    return this.#failure !== null
   }
 
   position(partition: number): number {
@@ -139,16 +151,19 @@ export class TopicReader {
   }
 
   onPositionReset({ reason }: PositionReset): void {
-    if (reason === 'recreated') this.checkTopicId()
-    else this.#reload('OFFSET_OUT_OF_RANGE', 'truncated')
+    this.checkTopicId()
+    if (reason !== 'recreated') this.#reload('OFFSET_OUT_OF_RANGE', 'truncated')
   }
 
   #reload(code: 'INCONSISTENT_TOPIC_ID' | 'OFFSET_OUT_OF_RANGE', event: string): void {
-    const { topic, reset } = this.#options
-    if (this.#hasState && reset === undefined) {
+    const { topic, reset, failsIfRecreated = false } = this.#options
+    const mustKeepState = reset === undefined || (failsIfRecreated && code === 'INCONSISTENT_TOPIC_ID')
+    if (this.#hasState && mustKeepState) {
       const message = `the topic ${topic} was ${event}. Restart this service to load its new contents`
       throw new KafkaError(code, message, { topic })
     }
+    if (this.#hasState)
+      this.#engine.world.logger.log('warn', 'a state topic is being reloaded', { topic, reason: event })
     this.rewind()
   }
 
@@ -190,10 +205,11 @@ export class TopicReader {
     this.#positions.set(partition, Math.max(range.from, to))
   }
 
-  async #awaitConsumer(partition: number, offset: number): Promise<void> {
+  /** Returns early if the state of `generation` is discarded. */
+  async #awaitConsumer(partition: number, offset: number, generation: number): Promise<void> {
     const location = { topic: this.#options.topic, partition }
     const consumer = this.#consumer!
-    for (const generation = this.#generation; generation === this.#generation; ) {
+    while (generation === this.#generation) {
       this.checkTopicId()
       if (this.#failure !== null)
         throw new Error(`the topic ${location.topic} cannot be read: ${this.#failure.message}`)
@@ -204,8 +220,6 @@ export class TopicReader {
       if (this.#activeBatches > 0 || this.#failure !== null || !consumer.isAssigned(location)) continue
       if ((consumer.position(location) ?? 0) >= offset) this.#positions.set(partition, offset)
     }
-    // The topic is being reloaded, and may never reach `offset` again.
-    await this.catchUp({ isolation: 'uncommitted' })
   }
 
   #apply(records: readonly ConsumerRecord[]): void {

@@ -1,5 +1,12 @@
 import { silentLogger, sleep } from '@ottla/base'
-import { batchNextOffset, ErrorCode, type FetchRequest, ListOffsetsRequestType } from '@ottla/protocol'
+import {
+  batchNextOffset,
+  createFetchResponsePartitionData,
+  ErrorCode,
+  type FetchRequest,
+  type ListOffsetsRequest,
+  ListOffsetsRequestType,
+} from '@ottla/protocol'
 import { expect, it, onTestFinished } from 'vitest'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import { batch, makeDisk, registration, TOPIC_ID } from '../replication/partition.test-support.ts'
@@ -15,17 +22,27 @@ function corrupted(bytes: Buffer): Buffer {
 }
 
 /** Follows a single partition whose leader serves `leader.batches`. */
-function follow(leader: { batches: Buffer[] }, isCompacted = false) {
+function follow(leader: { batches: Buffer[]; lostEpoch?: number }, isCompacted = false) {
   const { clock } = makeDisk()
   const respond = async (_brokerId: number, type: unknown, request: unknown): Promise<unknown> => {
     await sleep(clock, 100)
     const success = { partitionIndex: 0, errorCode: ErrorCode.NONE }
-    if (type === ListOffsetsRequestType) return { topics: [{ partitions: [{ ...success, offset: VALUES.length }] }] }
-    const { fetchOffset } = (request as FetchRequest).topics[0]!.partitions[0]!
+    if (type === ListOffsetsRequestType) {
+      const isEarliest = (request as ListOffsetsRequest).topics[0]!.partitions[0]!.timestamp === -2n
+      return { topics: [{ partitions: [{ ...success, offset: isEarliest ? 0 : VALUES.length }] }] }
+    }
+    const { fetchOffset, lastFetchedEpoch } = (request as FetchRequest).topics[0]!.partitions[0]!
     const records = leader.batches.filter((bytes) => batchNextOffset(bytes, 0) > fetchOffset)
+    const divergingEpoch = { epoch: -1, endOffset: lastFetchedEpoch === leader.lostEpoch ? 0 : -1, unknownTags: null }
     return {
       errorCode: ErrorCode.NONE,
-      responses: [{ partitions: [{ ...success, lastStableOffset: VALUES.length, records }] }],
+      responses: [
+        {
+          partitions: [
+            createFetchResponsePartitionData({ ...success, lastStableOffset: VALUES.length, records, divergingEpoch }),
+          ],
+        },
+      ],
     }
   }
   const topic = { name: '__remote_log_metadata', id: TOPIC_ID, partitions: new Map([[0, registration()]]) }
@@ -40,6 +57,7 @@ function follow(leader: { batches: Buffer[] }, isCompacted = false) {
       maxWaitMs: 1000,
       apply: ({ value }) => void replayed.push(String(value)),
       onProgress: () => {},
+      onRewind: () => void replayed.splice(0),
     },
   )
   onTestFinished(() => reader.close())
@@ -69,4 +87,13 @@ it('loads a compacted topic whose first and last records were removed', async ()
   await clock.runFor(2000)
   expect(reader.isLoaded(0)).toBe(true)
   expect(replayed).toEqual(['second'])
+})
+
+it('replays a log that was truncated and has grown back to the same length', async () => {
+  const leader = { batches: [batch(VALUES, { leaderEpoch: 1 })] }
+  const { clock, replayed } = follow(leader)
+  await clock.runFor(2000)
+  Object.assign(leader, { batches: [batch(['x', 'y', 'z'], { leaderEpoch: 2 })], lostEpoch: 1 })
+  await clock.runFor(2000)
+  expect(replayed).toEqual(['x', 'y', 'z'])
 })

@@ -8,6 +8,7 @@ import type { TopicImage, TopicsImage } from '@ottla/metadata'
 import {
   batchBaseOffset,
   batchError,
+  batchLeaderEpoch,
   createFetchRequest,
   createFetchRequestFetchPartition,
   createFetchRequestFetchTopic,
@@ -57,7 +58,7 @@ interface ReaderOptions {
   readonly apply: (record: StoredRecord) => void
   /** Called after a position or `isLoaded` may have changed. */
   readonly onProgress: () => void
-  /** Called before a partition is replayed again, because retention or an unclean election removed its position. */
+  /** Called before a partition is replayed again, because retention or a truncation removed its position. */
   readonly onRewind?: () => void
 }
 
@@ -66,6 +67,8 @@ interface Position {
   next: number
   /** The last stable offset when loading began. null until the leader has returned it. */
   initialEnd: number | null
+  /** Lets the leader detect a truncation even if the log has since grown past `next` (KIP-320). */
+  lastBatch?: { readonly nextOffset: number; readonly leaderEpoch: number } | undefined
 }
 
 export class StateTopicReader {
@@ -165,8 +168,14 @@ export class StateTopicReader {
   }
 
   async #fetch(leader: number, positions: readonly Position[]): Promise<void> {
-    const partitions = positions.map(({ index, next }) =>
-      createFetchRequestFetchPartition({ partition: index, fetchOffset: next, partitionMaxBytes: PARTITION_MAX_BYTES }),
+    const partitions = positions.map(({ index, next, lastBatch }) =>
+      createFetchRequestFetchPartition({
+        partition: index,
+        fetchOffset: next,
+        lastFetchedEpoch:
+          this.#options.onRewind !== undefined && lastBatch?.nextOffset === next ? lastBatch.leaderEpoch : -1,
+        partitionMaxBytes: PARTITION_MAX_BYTES,
+      }),
     )
     const request = createFetchRequest({
       isolationLevel: READ_COMMITTED,
@@ -181,6 +190,7 @@ export class StateTopicReader {
       const position = this.#positions.get(data.partitionIndex)!
       if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) await this.#rewind(leader, position)
       if (data.errorCode !== ErrorCode.NONE) problem = errorInfo(data.errorCode).name
+      else if (data.divergingEpoch.endOffset >= 0) await this.#rewind(leader, position)
       else await this.#replay(position, data).catch((error: Error) => (problem = error.message))
     }
     if (!this.#isClosed) this.#options.onProgress()
@@ -192,6 +202,7 @@ export class StateTopicReader {
     if (start === undefined || this.#isClosed) return
     if (position.next > 0) this.#options.onRewind?.()
     position.next = start
+    position.lastBatch = undefined
   }
 
   async #replay(position: Position, data: FetchResponsePartitionData): Promise<void> {
@@ -221,9 +232,16 @@ export class StateTopicReader {
       }
     }
     position.next = Math.max(position.next, read.next)
+    position.lastBatch = lastBatchOf(bytes, position.lastBatch)
     const fields = { topic: topic.name, partition: position.index, ...invalid }
     if (invalid !== null) this.#context.logger.log('warn', 'invalid records of a state topic are skipped', fields)
   }
+}
+
+function lastBatchOf(bytes: Buffer, previous: Position['lastBatch']): Position['lastBatch'] {
+  let last = -1
+  for (let at = 0; nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) last = at
+  return last < 0 ? previous : { nextOffset: lastOffsetOf(bytes, last) + 1, leaderEpoch: batchLeaderEpoch(bytes, last) }
 }
 
 /** A leader serves a corrupt batch while no other replica is in sync. Skipping the batch would lose state. */

@@ -1,8 +1,10 @@
 /** The progress and reported status of one mirrored partition, during one leader epoch of this broker. */
+
+import type { SwitchRecord } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
 import type { PartitionReport, ReportedState } from '@ottla/client/internal'
 import type { PartitionLog } from '@ottla/log'
-import { type DesiredMirrorState, ErrorCode, errorInfo, type MirrorTopicState } from '@ottla/protocol'
+import { BatchBuilder, type DesiredMirrorState, ErrorCode, errorInfo, type MirrorTopicState } from '@ottla/protocol'
 import type { MirrorBroker, MirrorWorld } from '../world.ts'
 
 /** A permanent error. The partition's next leader inherits it through the status report. */
@@ -25,6 +27,8 @@ export class MirroredPartition {
   /** Why nothing is copied at the moment. */
   blockedReason: string | null = 'the source has not responded yet'
   gap: string | null
+  /** See `switchRecordOf`. */
+  switchRecord: SwitchRecord | 'pending' | null = null
   readonly #world: PartitionWorld
   #failure: string | null
   #sourceEnd: number | null
@@ -116,14 +120,15 @@ export class MirroredPartition {
   /** Performs the pending steps of a switchover, all of which are idempotent. */
   advance(): void {
     if (!this.isLeader) return
-    if (this.topicState.stoppedAt !== undefined) this.#abortOpenTransactions()
+    if (this.#needsSwitchRecord) this.#appendSwitchRecord()
+    if (this.topicState.stoppedAt !== undefined && !this.#needsSwitchRecord) this.#abortOpenTransactions()
     const offset = this.topicState.truncateTo?.[this.partition.index]
     if (offset === undefined || offset >= this.log.endOffset || !this.#shouldCopy || this.#isTruncating) return
     if (offset < this.log.logStartOffset) {
       this.failed(new DivergenceError(`all records of this partition are from after the switch at offset ${offset}`))
       return
     }
-    // The truncation starts no new leader epoch, so old remote segments would be indistinguishable from new ones.
+    // The truncation is local, so remote segments would keep the removed records.
     if (this.log.isTiered) {
       this.failed(
         new DivergenceError(`a topic with tiered storage cannot be truncated to the switch at offset ${offset}`),
@@ -162,6 +167,7 @@ export class MirroredPartition {
       // A follower that has not truncated yet would mistake its old records for new ones of the same epoch.
       const reason = (truncateTo === undefined ? null : this.#untruncatedReason()) ?? this.#uncommittedReason()
       if (reason !== null) return ['stopping', reason]
+      if (this.#needsSwitchRecord) return ['stopped', null]
       return [stoppedAt !== undefined && this.#openTransactions().length === 0 ? 'aborted' : 'stopped', null]
     }
     if (this.#failure !== null) return ['failed', this.#failure]
@@ -172,6 +178,20 @@ export class MirroredPartition {
       return [reason === null ? 'truncated' : 'truncating', reason]
     }
     return [this.blockedReason === null ? 'mirroring' : 'waiting', this.blockedReason]
+  }
+
+  /** The record is the first one after the stop, so a new leader can tell whether it exists. */
+  get #needsSwitchRecord(): boolean {
+    return this.switchRecord !== null && this.log.endOffset === this.topicState.stoppedAt?.[this.partition.index]
+  }
+
+  /** If the append fails, the next `advance` retries it. */
+  #appendSwitchRecord(): void {
+    if (this.switchRecord === null || this.switchRecord === 'pending') return
+    const { key, value } = this.switchRecord
+    const builder = new BatchBuilder({ baseOffset: this.log.endOffset })
+    builder.append(this.#world.broker.clock.now(), Buffer.from(key), Buffer.from(value))
+    this.partition.leaderRole!.appendMirrored(builder.build())
   }
 
   #uncommittedReason(): string | null {

@@ -48,7 +48,9 @@ export async function runSeed(seed: number): Promise<void> {
   await two.run(older.send('orders', { partition: 0, value: 'older' }))
   const later = ['older', ...(await run.underFaults(() => run.write(two.b)))]
   await run.checkHas(two.b, later, 'the new cluster keeps what it has acknowledged')
-  await two.run(beginReverse(a, 'dr', await two.run(planReverse(b, a, 'dr')), { from: TARGET.map(addressOf).join() }))
+  await two.run(
+    beginReverse(two.a, 'dr', await two.run(planReverse(two.b, two.a, 'dr')), { from: TARGET.map(addressOf).join() }),
+  )
   await two.run(a.mirrors.resume('dr'))
   later.push(...(await run.underFaults(() => run.write(two.b))))
   await two.caughtUp(two.a)

@@ -1,6 +1,6 @@
 /** Two clusters in one simulated world: the source has the node 1, and the target the nodes from 11 on. */
 import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
-import { fetchBatches, readRanges } from '@ottla/client/internal'
+import { beginReverse, fetchBatches, planReverse, readRanges } from '@ottla/client/internal'
 import { nextBatch, setLeaderEpoch } from '@ottla/protocol'
 import { loadOptionalParts } from '@ottla/server'
 import { hostOf, type Roles, SimCluster } from '@ottla/server/test-support'
@@ -10,6 +10,9 @@ const PROPERTIES = {
   'transaction.state.log.num.partitions': '1',
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
+  'share.coordinator.state.topic.num.partitions': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
   'group.initial.rebalance.delay.ms': '0',
 }
 
@@ -60,6 +63,14 @@ export class TwoClusters {
   async mirror(settings: Partial<MirrorSettings> = {}): Promise<MirrorStatus> {
     await this.run(this.b.admin().mirrors.create('dr', { from: addressOf(1), topics: '.*', ...settings }))
     return await this.caughtUp()
+  }
+
+  /** Makes the source a mirror of the target, and waits until nothing is missing. */
+  async reverse(): Promise<void> {
+    const plan = await this.run(planReverse(this.b, this.a, 'dr'))
+    await this.run(beginReverse(this.a, 'dr', plan, { from: addressOf(11) }))
+    await this.run(this.a.admin().mirrors.resume('dr'))
+    await this.caughtUp(this.a)
   }
 
   async caughtUp(kafka: Kafka = this.b): Promise<MirrorStatus> {

@@ -32,6 +32,7 @@ function target(topics: string[], stored: Acl[] = [], localGroups: Record<string
   const pass = {
     world,
     warnings: [],
+    leftBehind: {},
     local: { acls, groups },
     isFromSource: (topic: string) => topics.includes(topic),
     topics: () => topics.map((name) => ({ topic: { name } })),
@@ -144,4 +145,18 @@ it('keeps the ACLs of a group that has moved to the target', async () => {
   await run(sync, [acl('*', GROUP)], ['billing'])
   Object.assign(localGroups, { billing: ['Stable', 'invoices'] })
   expect(await run(sync, [acl('*', GROUP)], ['billing'])).toEqual([acl('billing', GROUP)])
+})
+
+it('names each ACL that it leaves out or narrows, unless the target already has it', async () => {
+  const { run, pass } = target(['orders'], [acl('manual')])
+  const omitted = [
+    acl('ord', PREFIXED),
+    acl('orders-secret', DENY),
+    acl('later', GROUP),
+    acl('tx', { resource: 'transactional-id' }),
+  ]
+  await run(new AclSync([]), [acl('orders'), acl('manual'), ...omitted])
+  expect(pass.leftBehind.acls).toEqual(
+    omitted.map(({ resource, name }): unknown => expect.stringContaining(`${resource} ${name}`)),
+  )
 })

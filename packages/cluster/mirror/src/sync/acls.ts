@@ -65,6 +65,10 @@ export class AclSync {
     for (const name of local)
       pass.warnings.push(`group ${name} is already in use in this cluster, so its ACLs are not copied`)
     await createMissing(new Map(candidates.filter(([, { name }]) => !local.has(name))), MAX_REPORT_BYTES / 2)
+    const mirrored = { topic: new Set(topics), group: new Set(groups.filter((name) => !local.has(name))) }
+    pass.leftBehind.acls = sourceAcls.flatMap((acl) =>
+      existing.has(keyOf(acl)) ? [] : (describeOmission(acl, mirrored) ?? []),
+    )
   }
 
   async #create(pass: SyncPass, acls: readonly Acl[], maxReportBytes: number): Promise<void> {
@@ -90,7 +94,7 @@ export class AclSync {
  * Returns the groups that this cluster's own applications use. Consumers choose their group ids, so a user with a
  * wildcard ACL in the source could otherwise gain any of these groups by committing an offset under its name.
  */
-async function findLocalGroups(pass: SyncPass, names: ReadonlySet<string>): Promise<Set<string>> {
+export async function findLocalGroups(pass: SyncPass, names: ReadonlySet<string>): Promise<Set<string>> {
   const local = new Set<string>()
   if (names.size === 0) return local
   for (const { groupId, state } of await pass.local.groups.list(pass.call)) {
@@ -101,6 +105,17 @@ async function findLocalGroups(pass: SyncPass, names: ReadonlySet<string>): Prom
     if (isInUse) local.add(groupId)
   }
   return local
+}
+
+/** Returns null if the ACL is copied as it is. */
+function describeOmission(acl: Acl, mirrored: Partial<Record<Acl['resource'], ReadonlySet<string>>>): string | null {
+  const { permission, principal, operation, resource, pattern, name } = acl
+  const subject = `ACL ${permission} ${principal} ${operation} on ${resource} ${name}${pattern === 'prefixed' ? '*' : ''}`
+  const names = mirrored[resource]
+  if (names === undefined || name.startsWith(UNMASK_PREFIX)) return `${subject}: ACLs of this kind are not copied`
+  if (pattern === 'prefixed' || name === WILDCARD)
+    return `${subject}: it is copied only for the mirrored ${resource}s, not for future ones`
+  return names.has(name) ? null : `${subject}: no such ${resource} is mirrored`
 }
 
 const isGrant = ({ permission }: Acl): boolean => permission === 'allow'

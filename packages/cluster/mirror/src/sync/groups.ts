@@ -6,7 +6,7 @@
  */
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
-import { commitOffsets, committedOffsets, groupReportKey, setShareOffsets } from '@ottla/client/internal'
+import { commitOffsets, committedOffsets, groupReportKey, setShareOffsets, shareOffsets } from '@ottla/client/internal'
 import type { StatusTopic } from '../status-topic.ts'
 import { chunksOf, nameOf, type SyncPass } from './sync-pass.ts'
 
@@ -40,11 +40,18 @@ export class GroupSync {
 
   /** `healthy` has the partitions whose offsets mean the same in both clusters, as `topic-partition`. */
   async run(pass: SyncPass, source: Kafka, healthy: ReadonlySet<string>): Promise<void> {
-    if (pass.link.groups === undefined) return
+    if (pass.link.groups === undefined) {
+      pass.leftBehind.groups = ['the offsets and configs of all groups, because the mirror has no --groups']
+      return
+    }
     const pattern = new Pattern(pass.link.groups)
-    const groups = (await source.admin().groups.list(pass.call)).filter(({ groupId }) => pattern.matches(groupId))
+    const all = await source.admin().groups.list(pass.call)
+    const groups = all.filter(({ groupId }) => pattern.matches(groupId))
     const names = new Set(groups.map(({ groupId }) => groupId))
     this.#written = new Map([...this.#written].filter(([groupId]) => names.has(groupId)))
+    const leftBehind = all
+      .filter(({ groupId }) => !names.has(groupId))
+      .map(({ groupId }) => `group ${groupId}, which --groups does not match`)
     const prefix = groupReportKey(pass.link.id, '')
     const obsoleteKeys = this.#status.reports
       .keys()
@@ -53,18 +60,30 @@ export class GroupSync {
     const ranges = groups.length === 0 ? new Map() : await rangesOf(pass, healthy)
     for (const batch of chunksOf(groups, GROUP_BATCH_SIZE)) {
       await Promise.all(
-        batch.map((group) => pass.attempt(`group ${group.groupId}`, () => this.#copy(pass, source, group, ranges))),
+        batch.map((group) =>
+          pass.attempt(`group ${group.groupId}`, () => this.#copy(pass, source, group, ranges, leftBehind)),
+        ),
       )
     }
+    pass.leftBehind.groups = leftBehind
   }
 
-  async #copy(pass: SyncPass, source: Kafka, { groupId, type }: ListedGroup, ranges: OffsetRanges): Promise<void> {
+  async #copy(
+    pass: SyncPass,
+    source: Kafka,
+    { groupId, type }: ListedGroup,
+    ranges: OffsetRanges,
+    leftBehind: string[],
+  ): Promise<void> {
     const isShareGroup = type.toLowerCase() === 'share'
     const committedIn = (kafka: Kafka): Promise<CommittedOffset[]> =>
       isShareGroup
         ? kafka.admin().groups.committed(groupId, pass.call)
         : committedOffsets(kafka.engine, groupId, pass.call)
-    const committed = (await committedIn(source)).filter((entry) => ranges.has(nameOf(entry)))
+    const inSource = isShareGroup
+      ? await shareStartOffsets(pass, source, groupId, ranges, leftBehind)
+      : await committedIn(source)
+    const committed = inSource.filter((entry) => ranges.has(nameOf(entry)))
     const offsets = committed.map((entry) => {
       const { start, end } = ranges.get(nameOf(entry))!
       return { ...entry, offset: Math.max(start, Math.min(entry.offset, end)) }
@@ -96,6 +115,30 @@ export class GroupSync {
         throw error
       })
   }
+}
+
+/** Clients can set only the start offset of a share group, so records that it finished out of order are reported. */
+async function shareStartOffsets(
+  pass: SyncPass,
+  source: Kafka,
+  groupId: string,
+  ranges: OffsetRanges,
+  leftBehind: string[],
+): Promise<CommittedOffset[]> {
+  let repeated = 0
+  const offsets = (await shareOffsets(source.engine, groupId, pass.call)).map(({ unfinished, ...entry }) => {
+    const end = ranges.get(nameOf(entry))?.end
+    if (end === undefined || unfinished === null) return entry
+    // Apache Kafka reports a stale start offset. `end` was read before the lag, so every record below it is finished.
+    if (unfinished === 0) return { ...entry, offset: Math.max(entry.offset, end) }
+    repeated += Math.max(0, end - entry.offset - unfinished)
+    return entry
+  })
+  if (repeated > 0)
+    leftBehind.push(
+      `share group ${groupId}: the acknowledgements after its first unfinished record (${repeated}). These records are delivered again`,
+    )
+  return offsets
 }
 
 function byName(offsets: readonly CommittedOffset[]): Record<string, number> {

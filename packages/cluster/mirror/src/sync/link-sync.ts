@@ -10,6 +10,7 @@ import type { Source } from '../source.ts'
 import type { StatusTopic } from '../status-topic.ts'
 import { configsOf, type MirrorWorld } from '../world.ts'
 import { AclSync } from './acls.ts'
+import { GroupConfigSync } from './group-configs.ts'
 import { GroupSync } from './groups.ts'
 import { Promotion } from './promotion.ts'
 import { advanceSwitchover, type Reports, reportsOf } from './switchover.ts'
@@ -20,6 +21,7 @@ import { removeDeletedTopicStates, syncTopics } from './topics.ts'
 const PAUSE_MS = { mirroring: 2000, paused: 2000, promoting: 500, stopping: 50 } as const
 const STOPPED_PAUSE_MS = 5000
 const MAX_MESSAGES = 50
+const MAX_MESSAGE_LENGTH = 400
 
 export class LinkSync {
   readonly #world: MirrorWorld
@@ -30,6 +32,7 @@ export class LinkSync {
   readonly #abort = new AbortController()
   readonly #loop: Loop
   readonly #groups: GroupSync
+  readonly #groupConfigs = new GroupConfigSync()
   readonly #promotion = new Promotion()
   #acls: AclSync | null = null
   #lastReportJson = ''
@@ -99,7 +102,11 @@ export class LinkSync {
         ),
       )
     await pass.attempt('groups', () => this.#groups.run(pass, source, new Set(healthy)))
-    if (!pass.link.acls) return
+    await pass.attempt('group configs', () => this.#groupConfigs.run(pass, source.admin()))
+    if (!pass.link.acls) {
+      pass.leftBehind.acls = ['any ACLs of the source, because the mirror has no --acls']
+      return
+    }
     await pass.attempt('ACLs', async () => {
       this.#acls ??= new AclSync(this.#copiedAcls())
       await this.#acls.run(pass, source.admin(), this.#groups.mirroredGroups(pass.link.id))
@@ -111,11 +118,11 @@ export class LinkSync {
   }
 
   async #stop({ link, local, call }: SyncPass): Promise<void> {
-    const set = { [MIRROR_LINK_PREFIX + this.#name]: JSON.stringify({ ...link, order: 'stopping' }) }
+    const set = { [MIRROR_LINK_PREFIX + this.#name]: JSON.stringify({ ...link, order: 'stopping', isPromoted: true }) }
     await local.configs.change(ALL_BROKERS, { set }, call)
   }
 
-  async #report({ problems, warnings, call }: SyncPass, waitingFor: string | null): Promise<void> {
+  async #report({ problems, warnings, leftBehind, call }: SyncPass, waitingFor: string | null): Promise<void> {
     call.signal.throwIfAborted()
     const { id } = this.#initialLink
     const before = this.#status.reports.ofLink(id)
@@ -123,6 +130,10 @@ export class LinkSync {
       lastContactMs: this.#source.lastContactMs ?? before?.lastContactMs ?? null,
       problems: problems.slice(0, MAX_MESSAGES),
       warnings: warnings.slice(0, MAX_MESSAGES),
+      leftBehind: {
+        ...before?.leftBehind,
+        ...Object.fromEntries(Object.entries(leftBehind).map(([step, lines]) => [step, abridge(lines)])),
+      },
       waitingFor,
       acls: this.#copiedAcls(),
     }
@@ -136,4 +147,13 @@ export class LinkSync {
     await this.#status.write(linkReportKey(id), report)
     this.#lastReportJson = json
   }
+}
+
+/** The source's users choose the names, and the whole report must fit into one record. */
+function abridge(lines: readonly string[]): string[] {
+  const shown = lines
+    .toSorted()
+    .slice(0, MAX_MESSAGES)
+    .map((line) => line.slice(0, MAX_MESSAGE_LENGTH))
+  return lines.length > shown.length ? [...shown, `and ${lines.length - shown.length} more like these`] : shown
 }

@@ -5,7 +5,7 @@
  * | --- | --- | --- | --- |
  * | `truncateTo` | truncate all replicas | `truncated` | no `truncateTo` |
  * | mirroring, with the link `stopping` | stop copying | `stopped` | `stoppedAt` |
- * | `stoppedAt` | abort open transactions | `aborted` | `writableTopicId` |
+ * | `stoppedAt` | append their switch record, and abort open transactions | `aborted` | `writableTopicId` |
  *
  * The state is in the metadata log, so any broker can resume after a crash.
  */

@@ -23,6 +23,8 @@ export class SyncPass {
   /** See `LinkReport`. A promotion waits while there are problems. */
   readonly problems: string[] = []
   readonly warnings: string[] = []
+  /** See `LinkReport`. A step sets its entry only if it completes. */
+  readonly leftBehind: Partial<Record<'topics' | 'groups' | 'groupConfigs' | 'acls', readonly string[]>> = {}
 
   constructor(world: MirrorWorld, name: string, link: MirrorLink, signal: AbortSignal) {
     this.world = world

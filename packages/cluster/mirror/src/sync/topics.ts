@@ -4,7 +4,7 @@ import { ZERO_UUID } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
-import { fetchControlResources } from '@ottla/client/internal'
+import { fetchControlResources, topicOfLedger } from '@ottla/client/internal'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   CreatePartitionsRequestType,
@@ -56,18 +56,21 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
 
 /** Applies the link's patterns and the system topic policy. A topic that is already mirrored stays selected. */
 function selectTopics(
-  { link, warnings }: SyncPass,
+  { link, warnings, leftBehind }: SyncPass,
   topics: readonly TopicInfo[],
   mirrored: ReadonlySet<string>,
   control: readonly ControlResources[],
 ): TopicInfo[] {
   const included = new Pattern(link.topics)
   const excluded = new Pattern(link.exclude ?? '')
+  const isSelected = (name: string): boolean => included.matches(name) && !excluded.matches(name)
   const selected: TopicInfo[] = []
   for (const topic of topics) {
     const { name } = topic
     const { mirror, owner, isControl } = topicPolicy(name)
-    const isRequested = mirror === 'with-schemas' ? link.schemas : included.matches(name) && !excluded.matches(name)
+    // Without its ledger, a dead letter topic would be redriven again.
+    const isIncluded = included.matches(name) || isSelected(topicOfLedger(name) ?? name)
+    const isRequested = mirror === 'with-schemas' ? link.schemas : isIncluded && !excluded.matches(name)
     if (!isRequested && !mirrored.has(name)) continue
     const isCustomControl = !isControl && control.some((custom) => custom.topics.has(name))
     if (isCustomControl && !mirrored.has(name) && !link.topics.replaceAll('\\.', '.').split('|').includes(name)) {
@@ -86,7 +89,16 @@ function selectTopics(
         `topic ${name} is mirrored. Do not run ${owner} in this cluster before the switch: it would start the source's workload`,
       )
   }
+  const selectedSet = new Set(selected)
+  leftBehind.topics = topics
+    .filter((topic) => !selectedSet.has(topic) && !isClusterLocal(topic.name))
+    .map(({ name }) => `topic ${name}, which is not mirrored`)
   return selected
+}
+
+function isClusterLocal(topic: string): boolean {
+  const { mirror, owner } = topicPolicy(topic)
+  return mirror === 'never' && owner !== null
 }
 
 /** Removes the mirror state of locally deleted topics. If the source still has such a topic, it is copied again. */

@@ -14,6 +14,7 @@ import { planKeys, restoreKeys, withoutErased } from './keys.ts'
 import { isClusterRestore, makeWritable, readRestoreMarks } from './marks.ts'
 import { planRestore, type RestorePlan, type RestorePoint, resolveRestorePoint } from './plan.ts'
 import { type CommonRestoreOptions, type RestoreResult, restoreGroups, restoreTopics, resultOf } from './steps.ts'
+import { appendSwitchRecords } from './switch-records.ts'
 import { checkIdle, formatNames, usedTopics } from './target.ts'
 
 export interface RestoreOptions extends CommonRestoreOptions {
@@ -72,6 +73,7 @@ export async function restoreBackup(
   // Copying the records can take hours, and a key that was erased meanwhile must not come back.
   await restoreKeys(kafka, withoutErased(keys, await readKeyring(archive, runs.at(-1)!)), point.id)
   const stoppedSinks = await stopSinks(kafka, plan, point.id)
+  await appendSwitchRecords(kafka, restored)
   await restoreGroups(kafka, plan, report)
   // Quotas follow the records, so that they do not throttle the restore.
   if (options.settings !== false) await restoreSettings(kafka, plan.state, report, { validateOnly: false })

@@ -13,7 +13,7 @@ export interface StoredConnector {
   readonly targetState: TargetState
   /** One configuration for each task. */
   readonly tasks: readonly Props[]
-  /** The config topic offsets after the latest connector config and the latest task configs. */
+  /** These increase with each new connector config and each new set of task configs. They are local to a worker. */
   readonly version: number
   readonly tasksVersion: number
 }
@@ -31,6 +31,8 @@ export class ConfigStore {
   #log: TopicLog | null = null
   /** The offset after the last record. Workers of a group compare it. */
   offset = 0
+  /** Keeps versions unique when offsets are reused after a truncation. */
+  #versionBase = 0
 
   private constructor(onChange: (request: Request | null) => void) {
     this.peerAuthenticator = new PeerAuthenticator({
@@ -58,6 +60,16 @@ export class ConfigStore {
         store.offset = offset + 1
         const record = readConfig(key, value)
         if (record !== null) store.#apply(record)
+      },
+      replace: (replay) => {
+        const wasLoaded = isLoaded
+        isLoaded = false
+        for (const map of [store.#connectors, store.#uncommittedTasks, store.#states]) map.clear()
+        store.#versionBase += store.offset
+        store.offset = 0
+        replay()
+        isLoaded = wasLoaded
+        store.#onChange(null)
       },
     })
     isLoaded = true
@@ -130,7 +142,7 @@ export class ConfigStore {
       config,
       targetState: this.#states.get(name) ?? 'STARTED',
       tasks: known?.tasks ?? [],
-      version: this.offset,
+      version: this.#versionBase + this.offset,
       tasksVersion: known?.tasksVersion ?? 0,
     })
   }
@@ -145,7 +157,10 @@ export class ConfigStore {
     const tasks = Array.from({ length: count }, (_, task) => waiting.get(task) ?? known[task])
     this.#uncommittedTasks.delete(name)
     const isWhole = tasks.every((task) => task !== undefined)
-    this.#change(name, { tasks: isWhole ? (tasks as readonly Props[]) : [], tasksVersion: this.offset })
+    this.#change(name, {
+      tasks: isWhole ? (tasks as readonly Props[]) : [],
+      tasksVersion: this.#versionBase + this.offset,
+    })
   }
 
   #change(name: string, change: Partial<StoredConnector>): void {

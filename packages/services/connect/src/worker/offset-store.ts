@@ -58,6 +58,10 @@ export class OffsetStore {
       replicationFactor: config['offset.storage.replication.factor'],
       configs: topicConfigsOf(workerProps, 'offset'),
       apply: (key, value) => this.#apply(key, value),
+      replace: (replay) => {
+        this.#offsets.clear()
+        replay()
+      },
     })
     return this
   }

@@ -61,10 +61,12 @@ function destructionRecords(key: Kek | Dek): [string, string][] {
   return digest === null ? [] : [[JSON.stringify({ type: DESTROYED, subject: key.subject, digest }), '{}']]
 }
 
+const createDestroyedQuota = (): Quota => new Quota({ resource: 'destroyed keys', capacity: MAX_KEYS })
+
 export class DataKeys {
   readonly topic: KeyTopic
   /** Every producer can add keys, so each subject gets a fair share. */
-  readonly #quota: Quota
+  #quota: Quota
   readonly #now: () => number
   readonly #keys = new Map<string, Stored<Kek | Dek>>()
   /** Compaction compares the text of keys, and another registry may have written its properties in another order. */
@@ -72,15 +74,22 @@ export class DataKeys {
   readonly #fingerprints = new WeakMap<Kek | Dek, string | null>()
   /** The subjects of destroyed DEKs, by fingerprint. */
   readonly #destroyed = new Map<string, string>()
-  readonly #destroyedQuota = new Quota({ resource: 'destroyed keys', capacity: MAX_KEYS })
+  #destroyedQuota = createDestroyedQuota()
 
   constructor(kafka: Kafka, topic: string, maxKeys: number = MAX_KEYS) {
-    this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
+    const createQuota = (): Quota => new Quota({ resource: 'keys', capacity: maxKeys })
+    this.#quota = createQuota()
     this.#now = () => kafka.engine.world.clock.now()
     this.topic = new KeyTopic(kafka, {
       topic,
       configs: PROMPT_COMPACTION,
       apply: (key, value) => this.#apply(key, value),
+      replace: (replay) => {
+        for (const map of [this.#keys, this.#writtenKeys, this.#destroyed]) map.clear()
+        this.#quota = createQuota()
+        this.#destroyedQuota = createDestroyedQuota()
+        replay()
+      },
     })
   }
 

@@ -14,7 +14,7 @@ export class KeyTopic {
 
   constructor(kafka: Kafka, options: Options) {
     this.#kafka = kafka
-    this.#options = options
+    this.#options = { ...options, failsIfRecreated: true }
   }
 
   get name(): string {

@@ -38,7 +38,7 @@ export class PersonKeys {
   readonly #byId = new Map<string, PersonKey>()
   readonly #dataKeys: DataKeys
   /** Every producer can add keys, so each subject gets a fair share. */
-  readonly #quota: Quota
+  #quota: Quota
 
   constructor(
     kafka: Kafka,
@@ -47,11 +47,17 @@ export class PersonKeys {
     maxKeys: number = Math.floor(getHeapStatistics().heap_size_limit / KEY_BYTES),
   ) {
     this.#dataKeys = dataKeys
-    this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
+    const createQuota = (): Quota => new Quota({ resource: 'keys', capacity: maxKeys })
+    this.#quota = createQuota()
     this.topic = new KeyTopic(kafka, {
       topic,
       configs: PROMPT_COMPACTION,
       apply: (key, value) => this.#apply(key, value),
+      reset: () => {
+        this.#byPerson.clear()
+        this.#byId.clear()
+        this.#quota = createQuota()
+      },
     })
   }
 

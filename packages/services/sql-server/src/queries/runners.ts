@@ -24,6 +24,7 @@ export interface RunnersOptions {
 }
 
 class Runner {
+  readonly applicationId: string
   running: RunningQuery | null = null
   /** Cleared only once the query has passed the records on which it failed. */
   error: string | null = null
@@ -35,6 +36,7 @@ class Runner {
 
   constructor(query: PersistentQuery, options: RunnersOptions) {
     this.#options = options
+    this.applicationId = query.applicationId
     this.#ended = this.#keepRunning(query)
   }
 
@@ -134,7 +136,8 @@ export class Runners {
   reconcile(): void {
     const queries = this.#isClosed ? new Map<string, PersistentQuery>() : this.#options.log.catalog.queries
     for (const [id, runner] of this.#runners) {
-      if (queries.has(id)) continue
+      // After a truncation of the command log, the same id can belong to another query.
+      if (queries.get(id)?.applicationId === runner.applicationId) continue
       this.#runners.delete(id)
       const stopping: Promise<void> = runner
         .stop()

@@ -110,7 +110,8 @@ export class CommandLog {
       if (key.startsWith(PROOF_PREFIX)) this.authenticator.add(key.slice(PROOF_PREFIX.length))
       else if (value !== null) this.#apply(key, JSON.parse(value), offset)
     }
-    this.#log ??= TopicLog.open(this.#kafka, { topic: SQL_COMMANDS_TOPIC, apply }).then(
+    const replace = (replay: () => void): void => this.#reload(replay)
+    this.#log ??= TopicLog.open(this.#kafka, { topic: SQL_COMMANDS_TOPIC, apply, replace }).then(
       (log) => {
         this.#isOpen = true
         this.onChange()
@@ -123,6 +124,17 @@ export class CommandLog {
       },
     )
     return this.#log
+  }
+
+  /** `peers` is kept, because running servers do not announce themselves again. */
+  #reload(replay: () => void): void {
+    const wasOpen = this.#isOpen
+    this.#isOpen = false
+    this.catalog = Catalog.EMPTY
+    for (const state of [this.sourceEntries, this.queryEntries, this.statuses, this.leftovers]) state.clear()
+    replay()
+    this.#isOpen = wasOpen
+    if (wasOpen) this.onChange()
   }
 
   #schedulePoll(): void {

@@ -30,6 +30,11 @@ export interface MirrorWaitOptions {
   readonly onStatus?: (status: MirrorStatus) => void
 }
 
+export interface MirrorPromoteOptions extends MirrorWaitOptions {
+  /** Promotes even if a partition reports a `gap`, such as missed tombstones. Default: false. */
+  readonly acceptGaps?: boolean
+}
+
 const ALL_BROKERS = { type: 'broker', name: '' } as const
 const MIRROR_NAME_PATTERN = /^[\w.-]{1,100}$/
 const POLL_MS = 200
@@ -155,9 +160,11 @@ export class Mirrors {
   /**
    * Performs a planned switchover. The brokers wait until the source is idle and fully copied, sync group offsets once
    * more, and make the topics writable. Resolves on completion. Stop the source's producers first.
+   *
+   * If a partition reports a `gap`, the mirror keeps copying and this call throws ABORTED, unless `acceptGaps` is set.
    */
-  async promote(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
-    checkOptions('`mirrors.promote`', options, WAIT_OPTIONS)
+  async promote(name: string, options: MirrorPromoteOptions = {}): Promise<MirrorStatus> {
+    checkOptions('`mirrors.promote`', options, { ...WAIT_OPTIONS, acceptGaps: option.boolean })
     return await this.#switchOver(name, 'promoting', options)
   }
 
@@ -188,10 +195,12 @@ export class Mirrors {
   async #switchOver(
     name: string,
     order: DesiredMirrorState,
-    { signal, onStatus }: MirrorWaitOptions,
+    { signal, onStatus, acceptGaps = false }: MirrorPromoteOptions,
   ): Promise<MirrorStatus> {
     const call = signal === undefined ? {} : { signal }
     const link = await this.#requireLink(name, call)
+    const refusesGaps = order === 'promoting' && !acceptGaps
+    if (refusesGaps) await this.#refuseGaps(await this.describe(name, call), call)
     if (link.order !== 'stopping') await this.#store(name, { ...link, order }, call)
     for (;;) {
       const status = await this.describe(name, call)
@@ -199,10 +208,23 @@ export class Mirrors {
       if (status.state === 'mirroring' || status.state === 'paused') {
         throw new KafkaError('ABORTED', `the promotion of the mirror "${name}" was cancelled`)
       }
+      if (refusesGaps) await this.#refuseGaps(status, call)
       onStatus?.(status)
       await sleep(this.#engine.world.clock, POLL_MS)
       throwIfAborted(signal)
     }
+  }
+
+  async #refuseGaps({ name, state, partitions }: MirrorStatus, options: AdminCallOptions): Promise<void> {
+    const incomplete = partitions.find(({ gap }) => gap !== null)
+    if (incomplete === undefined || state === 'stopping' || state === 'stopped') return
+    if (state === 'promoting') await this.resume(name, options)
+    const { topic, partition, gap } = incomplete
+    const remedy = `Delete the mirror topic to copy it again, or check it with "ottla mirror verify ${name}" and promote with --accept-gaps (\`acceptGaps\`)`
+    throw new KafkaError('ABORTED', `the mirror was not promoted. ${topic}-${partition}: ${gap}. ${remedy}`, {
+      topic,
+      partition,
+    })
   }
 
   async #requireLink(name: string, options: AdminCallOptions): Promise<MirrorLink> {

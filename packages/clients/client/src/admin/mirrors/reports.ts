@@ -54,6 +54,8 @@ export interface LinkReport {
   /** Describes whatever the mirror is failing to copy. */
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
+  /** What only the source has, by sync step. It outlives the source, for the dry run of a failover. */
+  readonly leftBehind?: Readonly<Record<string, readonly string[]>>
   /** What a promotion or a stop waits for. */
   readonly waitingFor: string | null
   /** The ACLs that were copied, as JSON. They are deleted when the source no longer has them. */

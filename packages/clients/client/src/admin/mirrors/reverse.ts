@@ -1,21 +1,40 @@
 /** Failback: the former source becomes a mirror of the cluster that took over. */
 import { ZERO_UUID } from '@ottla/base'
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { MirrorTopicState } from '@ottla/protocol'
-import type { PartitionRange } from '../../consumer/read-ranges.ts'
 import { KafkaError } from '../../errors.ts'
+import type { Kafka } from '../../kafka.ts'
+import type { Range } from '../../store/committed-records.ts'
 import type { Admin } from '../admin.ts'
 import { partial } from '../partial.ts'
+import {
+  fenceProducers,
+  findAbortedBatches,
+  type GroupRewind,
+  openTransactions,
+  planGroupRewinds,
+  rewindGroups,
+  trimLocalLedgers,
+} from './reverse-state.ts'
 import type { MirrorSettings } from './status.ts'
 
 export interface ReversePlan {
   /** The records that only the old source has. It removes them when its mirror is resumed. */
-  readonly extra: readonly (PartitionRange & { readonly to: number })[]
+  readonly extra: readonly Range[]
+  /** The batches that the failover has aborted, and that the old source may have committed. */
+  readonly aborted: readonly Range[]
+  readonly groups: readonly GroupRewind[]
+  /** The transactional ids whose open transactions are aborted. */
+  readonly transactions: readonly string[]
+  /** The topics of the old source that were never mirrored. `isInBoth`: the other cluster uses the same name. */
+  readonly unmirrored: readonly { readonly topic: string; readonly isInBoth: boolean }[]
   readonly topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>
   readonly settings: Pick<MirrorSettings, 'topics' | 'exclude' | 'groups' | 'schemas' | 'acls'>
 }
 
 /** Plans a failback of the stopped mirror `name` on `current`. Throws INVALID_ARGUMENT if failback is impossible. */
-export async function planReverse(current: Admin, old: Admin, name: string): Promise<ReversePlan> {
+export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: string): Promise<ReversePlan> {
+  const [current, old] = [currentKafka.admin(), oldKafka.admin()]
   const { state, topics, exclude = '', groups, schemas = true, acls = false } = await current.mirrors.describe(name)
   if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
   const [stored, currentCluster, oldCluster] = await Promise.all([
@@ -42,26 +61,55 @@ export async function planReverse(current: Admin, old: Admin, name: string): Pro
     topicStates.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
   }
   const settings = { topics, exclude, schemas, acls, ...(groups === undefined ? {} : { groups }) }
-  return { extra: await extraRecords(old, topicStates), topicStates, settings }
+  const extra = await extraRecords(old, topicStates)
+  return {
+    extra,
+    aborted: await findAbortedBatches(currentKafka, oldKafka, extra),
+    groups: await planGroupRewinds(oldKafka, extra, topicStates),
+    transactions: await openTransactions(oldKafka, topicStates),
+    unmirrored: (await old.topics.list())
+      .filter((topic) => !topicStates.has(topic.name) && topicPolicy(topic.name).mirror !== 'never')
+      .map((topic) => ({ topic: topic.name, isInBoth: ids.has(topic.name) })),
+    topicStates,
+    settings,
+  }
 }
 
 /**
- * Makes the topics of the old source read-only, with a paused mirror. Resolves to the records that it will remove. They
- * may be more than in the plan. Save them, and then call `old.mirrors.resume(name)`.
+ * Makes the old source's topics read-only with a paused mirror, aborts their transactions, and rewinds their groups.
+ * Resolves to the records that the mirror will remove, which may be more than in the plan. Save them, and then call
+ * `mirrors.resume(name)` on the old source. Can be repeated after a failure.
  */
 export async function beginReverse(
-  old: Admin,
+  oldKafka: Kafka,
   name: string,
   plan: ReversePlan,
   connection: Pick<MirrorSettings, 'from' | 'configFile' | 'bytesPerSecond'>,
 ): Promise<ReversePlan['extra']> {
+  const old = oldKafka.admin()
+  checkGroupsStopped(plan.groups)
   const existing = (await old.mirrors.list()).find((one) => one.name === name)
   // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
   if (existing?.state === 'stopped') await old.mirrors.delete(name)
   if (existing?.state !== 'paused' || existing.from !== connection.from) {
     await old.mirrors.createWith(name, { ...plan.settings, ...connection }, 'paused', plan.topicStates)
   }
-  return await extraRecords(old, plan.topicStates)
+  await fenceProducers(oldKafka, await openTransactions(oldKafka, plan.topicStates))
+  const extra = await extraRecords(old, plan.topicStates)
+  const rewinds = await planGroupRewinds(oldKafka, extra, plan.topicStates)
+  checkGroupsStopped(rewinds)
+  await rewindGroups(oldKafka, rewinds)
+  await trimLocalLedgers(oldKafka, plan.topicStates)
+  return extra
+}
+
+function checkGroupsStopped(rewinds: readonly GroupRewind[]): void {
+  const active = rewinds.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => JSON.stringify(groupId))
+  if (active.length === 0) return
+  throw invalid(
+    `these groups of the old source still read partitions that would be truncated: ${active.join(', ')}. ` +
+      'Stop their consumers, or wait until their sessions expire, and try again. No record was removed',
+  )
 }
 
 async function extraRecords(old: Admin, topicStates: ReversePlan['topicStates']): Promise<ReversePlan['extra']> {

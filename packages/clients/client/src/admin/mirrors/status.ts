@@ -58,6 +58,8 @@ export interface MirrorStatus extends MirrorSettings {
   /** Describes whatever the mirror is failing to copy. Partitions report their own `reason`. */
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
+  /** Describes the topics, groups, configs and ACLs that a switch would not move, as of the last contact. */
+  readonly leftBehind: readonly string[]
   /** What a promotion or a stop waits for. */
   readonly waitingFor: string | null
   /** The transactions that the stop has aborted, counted in each partition. */
@@ -90,7 +92,7 @@ export interface MirrorStatusInputs {
 }
 
 export function statusOf({ name, link, topicStates, topics, reports, nowMs }: MirrorStatusInputs): MirrorStatus {
-  const { id, order, ...settings } = link
+  const { id, order, isPromoted: _, ...settings } = link
   const linkTopicStates = [...topicStates.values()].filter(({ linkId }) => linkId === id)
   const reported = reports.ofPartitions(id)
   const partitions = topics.flatMap((topic) => {
@@ -123,6 +125,7 @@ export function statusOf({ name, link, topicStates, topics, reports, nowMs }: Mi
     lastContactMs: contacts.length === 0 ? null : reduceIfKnown(contacts, Math.max),
     problems: isStopped ? [] : (report?.problems ?? []),
     warnings: isStopped ? [] : (report?.warnings ?? []),
+    leftBehind: Object.values(report?.leftBehind ?? {}).flat(),
     waitingFor: isStopped ? null : (report?.waitingFor ?? null),
     abortedTransactions: linkTopicStates.reduce((sum, topicState) => sum + (topicState.abortedTransactions ?? 0), 0),
     partitions,

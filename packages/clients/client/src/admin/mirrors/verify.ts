@@ -3,6 +3,7 @@ import { batchBaseOffset, batchCrc, batchNextOffset, isCrcValid, nextBatch } fro
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { fetchBatches } from '../../engine/fetch-batches.ts'
+import { compareKeys, type Difference } from './compare-keys.ts'
 import { matchesSourceBatch } from './same-batch.ts'
 
 const FETCH_BYTES = 4 << 20
@@ -10,10 +11,10 @@ const FETCH_BYTES = 4 << 20
 export interface Comparison {
   /** The batches with the same checksum on both sides. */
   equal: number
-  /** The batches that compaction has changed or removed on one side. They cannot be compared. */
+  /** The batches that compaction has changed or removed on one side. Their records are compared by key. */
   compacted: number
   /** The first difference. */
-  difference: { readonly offset: number; readonly reason: string } | null
+  difference: Difference | null
 }
 
 /** Compares the offsets from `from` to `to`, which is exclusive. Both sides must have them. Throws a KafkaError. */
@@ -35,7 +36,7 @@ export async function comparePartition(
     if (sourceBatch !== null) source = await next(0)
     if (mirrorBatch !== null) mirror = await next(1)
   }
-  return result
+  return result.compacted === 0 ? result : { ...result, difference: await compareKeys(engines, range) }
 }
 
 function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: boolean) {
@@ -47,7 +48,7 @@ function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: bool
   return isCompacted && matchesSourceBatch(mirror, source) ? 'compacted' : 'the checksums differ'
 }
 
-async function* batchesOf(
+export async function* batchesOf(
   engine: Engine,
   range: TopicPartition & { readonly from: number; readonly to: number },
 ): AsyncGenerator<Buffer, undefined> {

@@ -1,0 +1,63 @@
+/** Lists the effects of `ottla mirror reverse` beyond the removed records. */
+import { isKeyTopic, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
+import type { Kafka } from '@ottla/client'
+import { type ReversePlan, readRanges } from '@ottla/client/internal'
+import { printList } from './losses.ts'
+
+export async function printDependentState(oldSource: Kafka, plan: ReversePlan): Promise<void> {
+  const { aborted, extra, groups, transactions, unmirrored } = plan
+  printList(
+    'Aborted by the failover, although the old source may have committed them',
+    aborted.map(({ topic, partition, from, to }) => `${topic}-${partition}: offsets ${from} to ${to - 1}`),
+  )
+  printList(
+    'Schema changes that are removed. Records with a removed id cannot be decoded',
+    await removedSchemas(oldSource, plan),
+  )
+  printList(
+    'Key changes that are removed. Repeat any erasure that only the old source has',
+    extra.filter(({ topic }) => isKeyTopic(topic)).map(({ topic, from, to }) => `${topic}: ${to - from}`),
+  )
+  printList(
+    'Group offsets that are reset',
+    groups.flatMap(({ groupId, offsets }) =>
+      offsets.map(({ topic, partition, offset }) => `${groupId}: ${topic}-${partition} to ${offset}`),
+    ),
+  )
+  printList(
+    'Groups that must stop first',
+    groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId),
+  )
+  printList('Open transactions that are aborted', transactions)
+  printList(
+    'Topics that were never mirrored, and stay as they are',
+    unmirrored.map(({ topic, isInBoth }) =>
+      isInBoth ? `${topic} (this cluster has a different topic with this name)` : topic,
+    ),
+  )
+}
+
+async function removedSchemas(oldSource: Kafka, { extra }: ReversePlan): Promise<string[]> {
+  const lines: string[] = []
+  const ranges = extra.filter(({ topic }) => topic === SCHEMAS_TOPIC)
+  await readRanges(
+    oldSource,
+    ranges,
+    async (records) => {
+      for (const { value } of records) lines.push(...describeSchema(String(value)))
+      return null
+    },
+    { isolationLevel: 'read_uncommitted' },
+  )
+  return lines
+}
+
+/** Empty for tombstones, settings and malformed records. */
+function describeSchema(json: string): string[] {
+  try {
+    const { id, subject, version } = JSON.parse(json) as { id?: number; subject: string; version: number }
+    return id === undefined ? [] : [`id ${id}: version ${version} of ${subject}`]
+  } catch {
+    return []
+  }
+}

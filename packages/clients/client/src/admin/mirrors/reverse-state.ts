@@ -1,0 +1,116 @@
+/** The state of the old source that refers to the records that a failback removes. */
+import { ledgerHandoverRecord, randomUuid } from '@ottla/base'
+import { batchBaseOffset, batchNextOffset, batchProducerId, InitProducerIdRequestType } from '@ottla/protocol'
+import { ledgerTopicOf } from '../../dead-letters/headers.ts'
+import type { TopicPartition } from '../../engine/call-leaders.ts'
+import { transactionCoordinator } from '../../engine/destination.ts'
+import { fetchBatches } from '../../engine/fetch-batches.ts'
+import type { Kafka } from '../../kafka.ts'
+import type { Range } from '../../store/committed-records.ts'
+import { type CommittedOffset, commitOffsets } from '../committed.ts'
+import { partitionName } from '../partitions.ts'
+import { setShareOffsets } from '../share-groups.ts'
+import { batchesOf } from './verify.ts'
+
+/** The offsets at which the logs diverge, by topic and partition. */
+type Truncations = ReadonlyMap<string, { readonly truncateTo?: readonly number[] }>
+
+/** Enough for the abort markers that a failover appends to one partition. */
+const MARKER_FETCH_BYTES = 1 << 20
+
+export interface GroupRewind {
+  readonly groupId: string
+  readonly isShareGroup: boolean
+  /** Members can commit a removed offset at any time, so they must stop first. */
+  readonly hasMembers: boolean
+  readonly offsets: readonly CommittedOffset[]
+}
+
+/** Finds the groups that would skip the records that replace the `removed` ones. */
+export async function planGroupRewinds(
+  old: Kafka,
+  removed: readonly Range[],
+  truncations: Truncations,
+): Promise<GroupRewind[]> {
+  if (removed.length === 0) return []
+  const { groups } = old.admin()
+  const names = new Set(removed.map(partitionName))
+  const isTruncated = (at: TopicPartition): boolean => names.has(partitionName(at))
+  const rewinds: GroupRewind[] = []
+  for (const { groupId, type, state } of await groups.list()) {
+    const isShareGroup = type.toLowerCase() === 'share'
+    const members = state === 'Empty' ? [] : (await groups.describe(groupId))[0]!.members
+    const committed = (await groups.committed(groupId)).filter(isTruncated)
+    const offsets = committed.flatMap((entry) => {
+      const offset = Math.min(entry.offset, truncations.get(entry.topic)!.truncateTo![entry.partition]!)
+      // A share group may have acknowledged removed records beyond its start offset. A reset clears that state.
+      return offset < entry.offset || isShareGroup ? { ...entry, offset } : []
+    })
+    const hasMembers = members.some(({ assignment }) => committed.length > 0 || assignment.some(isTruncated))
+    if (hasMembers || offsets.length > 0) rewinds.push({ groupId, isShareGroup, hasMembers, offsets })
+  }
+  return rewinds
+}
+
+export async function rewindGroups({ engine }: Kafka, rewinds: readonly GroupRewind[]): Promise<void> {
+  for (const { groupId, isShareGroup, offsets } of rewinds)
+    await (isShareGroup ? setShareOffsets : commitOffsets)(engine, groupId, offsets, {})
+}
+
+/** Returns the transactional ids with an open transaction in one of the topics. */
+export async function openTransactions(old: Kafka, topics: Truncations): Promise<string[]> {
+  const { transactions } = old.admin()
+  const ids: string[] = []
+  for (const { transactionalId } of await transactions.list({ states: ['Ongoing'] })) {
+    const { partitions } = await transactions.describe(transactionalId)
+    if (partitions.some(({ topic }) => topics.has(topic))) ids.push(transactionalId)
+  }
+  return ids
+}
+
+/** Aborts the transactions. A read-only topic discards markers, so their commits would be acknowledged and lost. */
+export async function fenceProducers({ engine }: Kafka, transactionalIds: readonly string[]): Promise<void> {
+  for (const transactionalId of transactionalIds) {
+    const request = InitProducerIdRequestType.create({ transactionalId, transactionTimeoutMs: 1 })
+    await engine.call(InitProducerIdRequestType, request, transactionCoordinator(transactionalId))
+  }
+}
+
+/**
+ * Finds the copied batches of the transactions that the failover aborted. Their commits may be among the `removed`
+ * offsets, in which case the failback loses these records too.
+ */
+export async function findAbortedBatches(current: Kafka, old: Kafka, removed: readonly Range[]): Promise<Range[]> {
+  const batches: Range[] = []
+  for (const { topic, partition, from: stoppedAt } of removed) {
+    const at = { topic, partition }
+    const offsetOf = async (kafka: Kafka, position: 'start' | 'end'): Promise<number> =>
+      (await kafka.admin().offsets.list(at, position))[0]!.offset
+    if (stoppedAt < (await offsetOf(current, 'start')) || stoppedAt >= (await offsetOf(current, 'end'))) continue
+    const { aborted } = await fetchBatches(current.engine, at, stoppedAt, MARKER_FETCH_BYTES, { isCommitted: true })
+    const cut = aborted.filter(({ firstOffset }) => firstOffset < stoppedAt)
+    const starts = new Map(cut.map(({ producerId, firstOffset }) => [Number(producerId), firstOffset]))
+    const from = Math.max(await offsetOf(old, 'start'), Math.min(stoppedAt, ...starts.values()))
+    for await (const batch of batchesOf(old.engine, { ...at, from, to: stoppedAt })) {
+      const baseOffset = batchBaseOffset(batch, 0)
+      if (baseOffset >= (starts.get(batchProducerId(batch, 0)) ?? Infinity))
+        batches.push({ ...at, from: baseOffset, to: batchNextOffset(batch, 0) })
+    }
+  }
+  return batches
+}
+
+/** A dead letter ledger that was never mirrored is not truncated, so it must forget the removed offsets. */
+export async function trimLocalLedgers(old: Kafka, truncations: Truncations): Promise<void> {
+  const ids = new Map((await old.admin().topics.list()).map(({ name, id }) => [name, id]))
+  for (const [topic, { truncateTo: ends = [] }] of truncations) {
+    const ledger = ledgerTopicOf(topic)
+    if (!ids.has(ledger) || truncations.has(ledger)) continue
+    const id = ids.get(topic)!
+    await using producer = old.producer()
+    await producer.send(ledger, {
+      partition: 0,
+      ...ledgerHandoverRecord(randomUuid(old.engine.world.random), { from: id, to: id, ends }),
+    })
+  }
+}

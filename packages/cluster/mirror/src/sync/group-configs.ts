@@ -1,0 +1,74 @@
+/** Copies the dynamic configs of groups, such as `share.isolation.level`. */
+import { Pattern } from '@ottla/base/pattern'
+import { type Admin, type ConfigEntry, KafkaError, partial } from '@ottla/client'
+import { ConfigResourceType } from '@ottla/metadata'
+import { findLocalGroups } from './acls.ts'
+import { chunksOf, type SyncPass } from './sync-pass.ts'
+
+const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
+const DESCRIBE_BATCH_SIZE = 200
+const CANNOT_LIST: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'])
+
+export class GroupConfigSync {
+  /** Once refused, the request is not repeated, because each denial goes to the source's audit log. */
+  #canListResources = true
+
+  async run(pass: SyncPass, source: Admin): Promise<void> {
+    const leftBehind: string[] = []
+    const changes = new Map<string, ReturnType<typeof changeOf>>()
+    for (const names of chunksOf(await this.#selectGroups(pass, source), DESCRIBE_BATCH_SIZE)) {
+      const resources = names.map((name) => ({ type: 'group', name }) as const)
+      const { succeeded, failed } = await partial(source.configs.describe(resources, pass.call))
+      for (const [name, { code }] of failed)
+        leftBehind.push(`the configs of ${name}, which cannot be read (${code}). Allow DESCRIBE_CONFIGS in the source`)
+      for (const { name, entries } of succeeded) {
+        const change = changeOf(pass, name, entries, leftBehind)
+        if (Object.keys(change.set).length + change.reset.length > 0) changes.set(name, change)
+      }
+    }
+    const localGroups = await findLocalGroups(pass, new Set(changes.keys()))
+    for (const [name, change] of changes) {
+      if (localGroups.has(name))
+        leftBehind.push(`the configs of group ${name}, which is already in use in this cluster`)
+      else
+        await pass.attempt(`the configs of group ${name}`, () =>
+          pass.local.configs.change({ type: 'group', name }, change, pass.call),
+        )
+    }
+    pass.leftBehind.groupConfigs = leftBehind
+  }
+
+  /** Classic groups have no configs. A group can be configured before it exists. */
+  async #selectGroups({ link, call }: SyncPass, source: Admin): Promise<string[]> {
+    if (link.groups === undefined) return []
+    const groups = await source.groups.list(call)
+    const names = new Set(
+      groups.flatMap(({ groupId, type }) => (/^(consumer|share|streams)$/i.test(type) ? groupId : [])),
+    )
+    try {
+      const resources = this.#canListResources ? await source.configs.resources(call) : []
+      for (const { type, name } of resources) if (type === 'group') names.add(name)
+    } catch (error) {
+      if (!(error instanceof KafkaError) || !CANNOT_LIST.has(error.code)) throw error
+      this.#canListResources = false
+    }
+    const pattern = new Pattern(link.groups)
+    return [...names].filter((name) => pattern.matches(name))
+  }
+}
+
+function changeOf(pass: SyncPass, group: string, entries: readonly ConfigEntry[], leftBehind: string[]) {
+  const current = pass.world.broker.metadata.image.configs.of(ConfigResourceType.GROUP, group)
+  const set: Record<string, string> = {}
+  const reset: string[] = []
+  for (const { name, value, source } of entries) {
+    const desired = source === 'group' ? value : null
+    if (desired === (current.get(name) ?? null)) continue
+    if (desired === null) reset.push(name)
+    // Brokers write dead letters without an ACL check, so the source must not choose one of this cluster's own topics.
+    else if (name === DEAD_LETTER_TOPIC && desired !== '' && !pass.isFromSource(desired))
+      leftBehind.push(`${name} of group ${group}, because topic ${desired} is not mirrored`)
+    else set[name] = desired
+  }
+  return { set, reset }
+}

@@ -1,0 +1,32 @@
+import { ledgerHandoverRecord, type SwitchRecord, schemaIdGapRecord } from '@ottla/base'
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
+import type { Kafka } from '@ottla/client'
+import { topicOfLedger } from '@ottla/client/internal'
+import { BatchBuilder, type MirrorTopicState } from '@ottla/protocol'
+import { PartitionRestore } from './partition-restore.ts'
+
+/** Like a failover, a restore skips schema ids and hands over the dead letter ledgers. Repeating this is harmless. */
+export async function appendSwitchRecords(kafka: Kafka, marks: ReadonlyMap<string, MirrorTopicState>): Promise<void> {
+  for (const [topic, { linkId }] of marks) {
+    const record = await recordFor(kafka, topic, marks)
+    if (record === null) continue
+    const [end] = await kafka.admin().offsets.list({ topic, partition: 0 }, 'end')
+    const builder = new BatchBuilder({ baseOffset: end!.offset })
+    builder.append(Math.floor(kafka.engine.world.clock.now()), Buffer.from(record.key), Buffer.from(record.value))
+    await new PartitionRestore(kafka, end!, linkId, end!.offset).send([builder.build()])
+  }
+}
+
+async function recordFor(
+  kafka: Kafka,
+  topic: string,
+  marks: ReadonlyMap<string, MirrorTopicState>,
+): Promise<SwitchRecord | null> {
+  const { cluster, offsets, topics } = kafka.admin()
+  if (topic === SCHEMAS_TOPIC) return schemaIdGapRecord((await cluster.describe()).clusterId)
+  const name = topicOfLedger(topic)
+  if (name === null || !marks.has(name)) return null
+  const { id } = (await topics.describe(name))[0]!
+  const ends = (await offsets.list(name, 'end')).map(({ offset }) => offset)
+  return ledgerHandoverRecord(id, { from: marks.get(name)!.sourceTopicId, to: id, ends })
+}
