@@ -14,6 +14,7 @@ import { Topics } from '../admin/topics.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
+import { groupBy } from '../group-by.ts'
 import type { ProducerRecord } from '../producer/record.ts'
 import type { Range } from '../store/committed-records.ts'
 import { TopicReader } from '../store/topic-reader.ts'
@@ -145,7 +146,7 @@ export class Ledger {
     this.#source = hasOtherId ? await this.#findSource() : null
     this.#hasChanged = false
     this.#spans.clear()
-    for (const [partition, entries] of Map.groupBy(this.#entries.values(), (entry) => entry.partition)) {
+    for (const [partition, entries] of groupBy([...this.#entries.values()], (entry) => entry.partition)) {
       this.#spans.set(partition, mergeSpans(entries.flatMap((entry) => this.#validSpans(entry))))
     }
   }
