@@ -2,7 +2,7 @@ import { CpuQuota } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import { expect, it } from 'vitest'
 import { Registry } from './registry.ts'
-import { schemaRequest } from './requests.ts'
+import { changedSettings, schemaRequest, settingsRequest } from './requests.ts'
 import { State } from './state.ts'
 
 it('concurrent expensive registrations wait for their quota without holding up other users', async () => {
@@ -24,4 +24,11 @@ it('concurrent expensive registrations wait for their quota without holding up o
   const eve = new CpuQuota(clock)
   await clock.drive(Promise.all([register('eve', eve), register('eve', eve), register('bob', new CpuQuota(clock))]))
   expect(order).toEqual(['eve', 'bob', 'eve'])
+})
+
+it('limits unknown settings, also across requests, because every later request copies them', () => {
+  const settingsOf = (prefix: string, length: number) =>
+    Object.fromEntries(Array.from({ length }, (_, at) => [prefix + at, '']))
+  expect(() => settingsRequest(settingsOf('a', 1001))).toThrow('at most 1000')
+  expect(() => changedSettings(settingsOf('a', 600), settingsRequest(settingsOf('b', 600)))).toThrow('at most 1000')
 })

@@ -82,6 +82,7 @@ export interface SettingsRequest {
   readonly level: Level | null
 }
 
+const MAX_SETTINGS = 1000
 const WRONG_LEVEL =
   'Invalid compatibility level. Valid values are none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive'
 
@@ -99,6 +100,7 @@ export const SettingsBody: v.GenericSchema = jsonObject({
 
 export function settingsRequest(body: unknown): SettingsRequest {
   validateInput(SettingsBody, body, unprocessable)
+  limitSettings(body as JsonObject)
   // Settings that this registry does not know are stored, too.
   const { compatibility, compatibilityLevel, ...otherSettings } = body as JsonObject
   for (const name of ['defaultRuleSet', 'overrideRuleSet']) validateRuleSet(otherSettings[name])
@@ -109,7 +111,12 @@ export function settingsRequest(body: unknown): SettingsRequest {
 
 export function changedSettings(old: Settings | null, { otherSettings, level }: SettingsRequest): Settings {
   const all = { ...old, ...otherSettings, ...(level === null ? {} : { compatibilityLevel: level }) }
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null))
+  return limitSettings(Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null)))
+}
+
+function limitSettings<T extends object>(settings: T): T {
+  if (Object.keys(settings).length > MAX_SETTINGS) throw unprocessable(`a config has at most ${MAX_SETTINGS} settings`)
+  return settings
 }
 
 export const ModeBody: v.GenericSchema<unknown, { mode: Mode }> = jsonObject({ mode: oneOf(MODES) })

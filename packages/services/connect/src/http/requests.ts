@@ -5,7 +5,14 @@ import type { Props } from '../config/read.ts'
 import { type Fields, settingsOf } from '../data/values.ts'
 import type { TargetState } from '../worker/config-records.ts'
 
-export const Config: v.GenericSchema<unknown, Props> = v.pipe(anyObject, v.transform(settingsOf))
+/** Validation searches for a similar name for each unknown setting. */
+const MAX_SETTINGS = 5000
+
+export const Config: v.GenericSchema<unknown, Props> = v.pipe(
+  anyObject,
+  v.maxEntries(MAX_SETTINGS, `must have at most ${MAX_SETTINGS} settings`),
+  v.transform(settingsOf),
+)
 
 export const NewConnector: v.GenericSchema<
   unknown,

@@ -66,3 +66,9 @@ it('a connector and its stored task fail if another worker has accepted a refuse
   await vi.waitFor(() => expect(log.join()).toContain('Did you mean queue.size?'), WAIT)
   expect(log.join()).toContain('Did you mean offset.flush.interval.ms?')
 })
+
+it('refuses a config with so many settings that their validation would stall the worker', async () => {
+  const { ask } = await startConnect({}, [picky])
+  const settings = Object.fromEntries(Array.from({ length: 5001 }, (_, at) => [`k${at}`, '']))
+  expect((await ask('PUT', '/connector-plugins/Picky/config/validate', { ...GOOD, ...settings }))[0]).toBe(400)
+})
