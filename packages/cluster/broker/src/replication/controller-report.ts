@@ -25,6 +25,10 @@ export class ControllerReport {
     this.#options = options
   }
 
+  get isClosed(): boolean {
+    return this.#closed
+  }
+
   /** Resolves when the controller has accepted the report, or after `close`. Never rejects. */
   async report(partitions: readonly LocalPartition[]): Promise<void> {
     const { broker, subject, send } = this.#options

@@ -62,19 +62,21 @@ export class DirectoryAssignments implements MetadataPublisher {
   }
 
   /**
-   * Call this when the broker has read its registration, and wait for it before the broker is unfenced. Resolves when
-   * the controller knows all replicas that must not lead. Never rejects.
+   * Call this when the broker has read its registration, and wait for it before the broker is unfenced. Resolves to
+   * true when the controller knows all replicas that must not lead, or to false if `close` came first. Never rejects.
    */
-  async registered(): Promise<void> {
+  async registered(): Promise<boolean> {
     const { replicas } = this.#broker
     replicas.logs.reportAnomalies()
     this.#isRegistered = true
     await this.#report.report([...this.#broker.replicas.all()].map(toLocalPartition))
+    if (this.#report.isClosed) return false
     // A replica that was incomplete before can still look eligible, until the metadata shows the new report.
     const waiting = new Set(
       [...replicas.all()].filter((replica) => this.#isIncompleteButElectable(replica)).map(nameOf),
     )
     for (const name of this.#missingAtStartup) if (!waiting.has(name)) this.#missingAtStartup.delete(name)
+    return true
   }
 
   /** True until the controller has accepted the report of the logs that were missing at startup. */

@@ -1,6 +1,6 @@
 /** Crashes of all nodes, lost disks, damage and full disks. A replica with all records leads, and the others heal. */
 import { type Logger, silentLogger, sleep } from '@ottla/base'
-import { BrokerLifecycle } from '@ottla/broker'
+import { BrokerLifecycle, DirectoryAssignments } from '@ottla/broker'
 import { checkHealth } from '@ottla/client/internal'
 import { describe, expect, it, vi } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
@@ -293,6 +293,32 @@ describe('after a crash of all nodes', () => {
     })
     await expect(startEach(cluster, [1])).rejects.toThrow('timed out')
     cluster.kill(1)
+    await startEach(cluster, [1])
+    await startEach(cluster, [2, 3])
+    expect(await read(cluster)).toEqual(VALUES)
+  })
+
+  it.for(['stop', 'crash'])('a missing log is not forgotten if a %s interrupts its report', async (ending) => {
+    const { cluster } = await start({}, SEPARATE)
+    for (const id of [3, 2, 1]) await cluster.stop(id)
+    deleteFiles(cluster.disk(1), '/kafka/orders-0/')
+    // A shutdown closes the reporter before the controller has received the report.
+    const { prototype } = DirectoryAssignments
+    vi.spyOn(prototype, 'registered').mockImplementationOnce(function (this: DirectoryAssignments) {
+      const reporting = this.registered()
+      const heartbeats = lifecycle.mock.contexts.at(-1) as BrokerLifecycle
+      heartbeats.close()
+      this.close()
+      return reporting
+    })
+    const lifecycle = vi.spyOn(BrokerLifecycle.prototype, 'start')
+    lifecycle.mockImplementationOnce(async function (this: BrokerLifecycle) {
+      await this.start()
+      throw new Error('the startup was interrupted')
+    })
+    await expect(startEach(cluster, [1])).rejects.toThrow('interrupted')
+    cluster.kill(1)
+    if (ending === 'crash') deleteFiles(cluster.disk(1), '/kafka/.kafka_cleanshutdown')
     await startEach(cluster, [1])
     await startEach(cluster, [2, 3])
     expect(await read(cluster)).toEqual(VALUES)

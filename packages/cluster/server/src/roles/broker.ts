@@ -149,8 +149,7 @@ export class NodeBroker {
       previousBrokerEpoch: this.logs.flushMarkers.intactEpoch,
       recovery: recoveryReportOf(this.logs),
       registered: async () => {
-        await this.#assignments.registered()
-        await writeFlushMarkers(this.broker)
+        if (await this.#assignments.registered()) await writeFlushMarkers(this.broker)
       },
       offlineLogDirs: () => registered.filter((dir) => !dir.online).map(idOf),
       // Without other brokers, fencing would only stop the reads that still work.
