@@ -1,15 +1,16 @@
 /** Reads a cluster as a client: its topics with their configs, and their batches. */
 
-import { sleep } from '@ottla/base'
+import { sleep, type Uuid, ZERO_UUID } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { type ConfigEntry, type Kafka, partial, type TopicPartition } from '@ottla/client'
-import { fetchBatches, wholeBatches } from '@ottla/client/internal'
-import { batchNextOffset, isCrcValid } from '@ottla/protocol'
+import { anyBroker, fetchBatches, wholeBatches } from '@ottla/client/internal'
+import { batchNextOffset, ErrorCode, isCrcValid, MetadataRequestType } from '@ottla/protocol'
 import { hasCode } from './archive.ts'
 import { BackupError, type TopicSettings } from './format.ts'
 import { batchesOf, partitionName } from './work.ts'
 
 export const READ_OPTIONS = { totalTimeoutMs: 60_000 }
+const FIRST_METADATA_VERSION_WITH_ID_LOOKUP = 12
 const FETCH_BYTES = 4 << 20
 const MAX_EMPTY_FETCHES = 300
 const EMPTY_FETCH_BACKOFF_MS = 200
@@ -55,6 +56,22 @@ export async function sourceTopics(
       ),
       partitions: partitions.map((_, partition) => ({ topic: name, partition })),
     }))
+}
+
+/**
+ * The ids of those topics that provably no longer exist. Brokers refuse a name that the user may not describe whether
+ * or not it exists, but they do report an unknown id (KIP-516).
+ */
+export async function deletedTopicIds({ engine }: Kafka, candidates: readonly TopicSettings[]): Promise<Set<string>> {
+  const topics = candidates
+    .filter(({ id }) => id !== ZERO_UUID)
+    .map(({ id }) => ({ topicId: id as Uuid, name: null, unknownTags: null }))
+  if (topics.length === 0) return new Set()
+  const request = (version: number) =>
+    MetadataRequestType.create({ topics: version >= FIRST_METADATA_VERSION_WITH_ID_LOOKUP ? topics : [] })
+  const response = await engine.call(MetadataRequestType, request, anyBroker)
+  const unknown = response.topics.filter(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_ID)
+  return new Set(unknown.map(({ topicId }) => topicId))
 }
 
 function isSaved({ name, value, source }: ConfigEntry): boolean {

@@ -8,7 +8,7 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { partial, type TopicPartition } from '@ottla/client'
 import { type Run, type SavedGroup, type SavedPartition, type SavedTopic } from '../format.ts'
 import { isRecreated } from '../history.ts'
-import { isCompacted, LogTruncatedError, type SourceTopic, sourceTopics } from '../source.ts'
+import { deletedTopicIds, isCompacted, LogTruncatedError, type SourceTopic, sourceTopics } from '../source.ts'
 import { CONCURRENCY, type Observer, partitionName, startStep, sum } from '../work.ts'
 import { Availability } from './availability.ts'
 import { cutOrder } from './cut-order.ts'
@@ -110,8 +110,12 @@ export class RecordsBackup {
     )
     const { failed } = await partial(this.#attempt.kafka.admin().topics.describe(absent.map(({ name }) => name)))
     const code = 'TOPIC_AUTHORIZATION_FAILED'
-    return absent
-      .filter(({ name }) => failed.get(name)?.code === code)
+    const refused = absent.filter(({ name }) => failed.get(name)?.code === code)
+    const deletedIds = await deletedTopicIds(this.#attempt.kafka, refused)
+    for (const { name } of refused.filter(({ id }) => deletedIds.has(id)))
+      this.#attempt.warn(`topic ${name} was deleted. ACLs would hide a new topic of that name from the backup`)
+    return refused
+      .filter(({ id }) => !deletedIds.has(id))
       .map((topic) => ({ ...topic, partitions: topic.partitions.map((previous) => carryForward(previous, code)) }))
   }
 

@@ -201,3 +201,13 @@ it('keeps a record aborted if its marker was purged and the producer committed a
   expect(await site.read(await site.restored({ atMs }), 'orders')).toEqual(['0:a'])
   expect(site.warnings.at(-1)).toContain('orders-0 had an open transaction')
 })
+
+it('tells a hidden topic from one that was deleted along with the permission to see it', async () => {
+  const site = await Site.start(1, OPEN_ACLS)
+  for (const name of ['hidden', 'retired']) await site.write(name, ['a'])
+  await site.backUp()
+  await site.run(site.kafka.admin().topics.delete('retired'))
+  for (const name of ['hidden', 'retired']) await site.deny(site.kafka, { resource: 'topic', name, operation: 'all' })
+  expect((await site.backUp()).problems).toEqual([expect.stringContaining('hidden-0')])
+  expect(site.warnings).toContainEqual(expect.stringContaining('topic retired was deleted'))
+})
