@@ -14,6 +14,7 @@ import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import { addToGroup } from '../group-by.ts'
 import { Acknowledge, acquiredIn } from './acquired.ts'
+import { isPermanentPartitionError } from './partition-errors.ts'
 import { ShareLocks } from './share-locks.ts'
 
 export interface SharePartition {
@@ -167,11 +168,11 @@ export class ShareSession {
   #checkPartitionError(fetched: SharePartition, { errorCode, errorMessage }: ShareFetchResponsePartitionData): void {
     const corruptFetches = errorCode === ErrorCode.CORRUPT_MESSAGE ? (this.#corruptFetches.get(fetched) ?? 0) + 1 : 0
     this.#corruptFetches.set(fetched, corruptFetches)
-    if (errorCode === ErrorCode.NONE) return
+    if (!isPermanentPartitionError(errorCode)) return
     const { topic, partition } = fetched
     const error = brokerError(errorCode, errorMessage, { request: 'ShareFetch', topic, partition })
-    const isTransient = error.retriable || TRANSIENT_PARTITION_ERRORS.has(errorCode)
-    if (!isTransient || corruptFetches >= MAX_CORRUPT_FETCHES) this.#options.onError(error)
+    const isRetried = corruptFetches > 0 && corruptFetches < MAX_CORRUPT_FETCHES
+    if (!isRetried) this.#options.onError(error)
   }
 
   #deliverAcquired(partition: SharePartition, data: ShareFetchResponsePartitionData): void {
@@ -295,13 +296,6 @@ const FINAL_EPOCH = -1
 const FIRST_VERSION_WITH_RENEWAL = 2
 const LARGEST_EPOCH = 2 ** 31 - 1
 const RETRY_MS = 100
-/** Brokers report these while a share partition is being loaded or moved. */
-const TRANSIENT_PARTITION_ERRORS: ReadonlySet<number> = new Set([
-  ErrorCode.FENCED_LEADER_EPOCH,
-  ErrorCode.FENCED_STATE_EPOCH,
-  ErrorCode.OFFSET_OUT_OF_RANGE,
-  ErrorCode.UNKNOWN_SERVER_ERROR,
-])
 const SESSION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.SHARE_SESSION_NOT_FOUND,
   ErrorCode.INVALID_SHARE_SESSION_EPOCH,

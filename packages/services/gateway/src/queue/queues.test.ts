@@ -1,5 +1,11 @@
 import { Quota } from '@ottla/http/light'
-import { expect, it, vi } from 'vitest'
+import {
+  createShareFetchResponsePartitionData,
+  ErrorCode,
+  ShareFetchRequestType,
+  type ShareFetchResponse,
+} from '@ottla/protocol'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { ask, setUp } from '../gateways.test-support.ts'
 
 interface Received {
@@ -74,4 +80,27 @@ it('refuses a receive for lack of memory before it uses up a delivery attempt', 
   for (let attempt = 0; attempt < 3; attempt++) expect((await receive()).status).toBe(503)
   readQuota.release(otherUser, 2 ** 40)
   expect((await receive()).json.records).toMatchObject([{ deliveryCount: 1 }])
+})
+
+it('reports an unreadable partition instead of an empty queue, and still serves the others', async () => {
+  const { kafka, url } = await setUp({ topics: [{ name: 'a', partitions: 2 }] })
+  await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  // The cluster's faults affect whole requests, so the error of one partition is injected into the decoded response.
+  const engines = Object.getPrototypeOf(kafka.engine) as { attempt: (...args: unknown[]) => Promise<unknown> }
+  const { attempt } = engines
+  const spy = vi.spyOn(engines, 'attempt').mockImplementation(async function (this: unknown, ...args) {
+    const response = await attempt.apply(this, args)
+    if (args[0] !== ShareFetchRequestType) return response
+    const { responses } = response as ShareFetchResponse
+    const damaged = createShareFetchResponsePartitionData({ partitionIndex: 0, errorCode: ErrorCode.CORRUPT_MESSAGE })
+    const partitions = [damaged, ...(responses[0]?.partitions ?? [])]
+    return { ...(response as ShareFetchResponse), responses: [{ ...responses[0], partitions }] }
+  })
+  onTestFinished(() => spy.mockRestore())
+  const receive = (waitMs: number) => ask(`POST ${url}/share-groups/g/receive`, { topic: 'a', waitMs })
+  await kafka.producer().send('a', { partition: 1, value: '7' })
+  expect((await receive(20_000)).json.records).toMatchObject([{ value: 7 }])
+  const { status, text } = await receive(100)
+  expect(status).toBe(500)
+  expect(text).toContain('a-0')
 })

@@ -5,10 +5,19 @@
  */
 import { randomUuid, sleep, type Timer, type Uuid } from '@ottla/base'
 import { type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
-import { Acknowledge, acquiredIn, broker, brokerError, ShareMember, sizeOfRecords } from '@ottla/client/internal'
+import {
+  Acknowledge,
+  acquiredIn,
+  broker,
+  brokerError,
+  isPermanentPartitionError,
+  ShareMember,
+  sizeOfRecords,
+} from '@ottla/client/internal'
 import { Quota } from '@ottla/http/light'
 import {
   ErrorCode,
+  errorInfo,
   ShareAcknowledgeRequestType,
   ShareFetchRequestType,
   type ShareFetchResponse,
@@ -132,16 +141,22 @@ export class Queues {
       const leaders = [...new Set(topic.partitions.map(({ leader }) => leader))].filter((id) => id >= 0)
       const first = this.#roundRobin++
       const beganMs = clock.monotonic()
+      let unreadable: GatewayError | null = null
       for (const at of leaders.keys()) {
         const brokerId = leaders[(first + at) % leaders.length]!
         const waitMs = Math.ceil(Math.max(0, Math.min(BROKER_WAIT_MS, untilMs - clock.monotonic())))
         const maxRecords = Math.min(options.maxRecords, membership.maxRecords)
         options.checkHeadroom(2 * MAX_BYTES)
         const received = await fetchFrom(caller, { brokerId, memberId, topic }, { ...options, maxRecords, waitMs })
-        if (received !== null) return received
+        if (received instanceof GatewayError) unreadable = received
+        else if (received !== null) return received
       }
       if (membership.error !== null) throw membership.error
-      if (clock.monotonic() >= untilMs || options.isDisconnected()) return null
+      if (clock.monotonic() >= untilMs || options.isDisconnected()) {
+        // Reported last, so that one unreadable partition does not block the others.
+        if (unreadable !== null) throw unreadable
+        return null
+      }
       // A fetch from a share partition that is not initialized yet returns immediately.
       if (clock.monotonic() - beganMs < BROKER_WAIT_MS / 2) await sleep(clock, BROKER_WAIT_MS / 2)
     }
@@ -215,11 +230,12 @@ const EXPIRED_RECEIPT_ERRORS: readonly number[] = [
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
 ]
 
+/** Without records, resolves to the error of a partition that cannot be read, or to null. */
 async function fetchFrom(
   { kafka: { engine }, cpu }: Caller,
   { brokerId, memberId, topic }: { readonly brokerId: number; readonly memberId: Uuid; readonly topic: TopicInfo },
   { group: groupId, maxRecords, waitMs, reserve }: ReceiveOptions,
-): Promise<Received | null> {
+): Promise<Received | GatewayError | null> {
   const partitions = topic.partitions
     .filter(({ leader }) => leader === brokerId)
     .map(({ index }) => ({
@@ -260,15 +276,20 @@ async function fetchFrom(
     reserve(sizeOfRecords(detached))
     for (const [at, record] of detached.entries()) records.push({ ...views[at]!, record })
   }
+  let unreadable: GatewayError | null = null
   for (const data of response.responses[0]?.partitions ?? []) {
     const { errorCode, errorMessage } = data
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       throw brokerError(errorCode, errorMessage, { request: 'ShareFetch', topic: topic.name })
+    }
+    if (isPermanentPartitionError(errorCode)) {
+      const reason = errorMessage ?? errorInfo(errorCode).name
+      unreadable = new GatewayError(50_002, `Partition ${topic.name}-${data.partitionIndex} cannot be read: ${reason}`)
     }
     if (errorCode === ErrorCode.NONE && data.acquiredRecords.length > 0) await cpu.run(() => collect(data))
   }
   const receipt = { brokerId, memberId, topicId: topic.id, ranges }
   if (records.length > 0) return { records, receipt, lockMs: response.acquisitionLockTimeoutMs }
   await endSession(engine, groupId, receipt, memberId)
-  return null
+  return unreadable
 }
