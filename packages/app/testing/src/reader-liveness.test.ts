@@ -1,7 +1,8 @@
 /** No client waits silently after its topic has changed: it either continues, or reports an error. */
-import { Kafka } from '@ottla/client'
+import { Kafka, type KafkaError } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { expect, it, onTestFinished } from 'vitest'
+import { createLossyTopic } from './index.test-support.ts'
 import { startKafka } from './index.ts'
 
 const POLL = { timeout: 15_000 }
@@ -116,6 +117,50 @@ it('a bounded read fails instead of mixing the records of a topic with those of 
     await kafka.producer().sendBatch('jobs', [{ value: 'a' }, { value: 'b' }])
     return null
   }
-  const reading = readRanges(kafka, [{ topic: 'jobs', partition: 0, from: 0, to: 2 }], recreate)
+  const reading = readRanges(kafka, [{ topic: 'jobs', partition: 0, from: 0, to: 2, endsInFuture: true }], recreate)
   await expect(reading).rejects.toThrow(/jobs-0 was recreated/)
+})
+
+it('a read fails if its log has lost the offsets that it has yet to reach', async () => {
+  await using server = await startKafka({ brokers: 3 })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const topic = await createLossyTopic(server, kafka, 'jobs')
+  await kafka.producer().send('jobs', { value: 'kept' })
+  await topic.loseWritesOf(() => kafka.producer().sendBatch('jobs', [{ value: 'lost' }, { value: 'lost' }]))
+  const read = async (from: number, to: number | null) => {
+    const offsets: number[] = []
+    const code = await readRanges(
+      kafka,
+      [{ topic: 'jobs', partition: 0, from, to }],
+      async (records) => {
+        offsets.push(...records.map(({ offset }) => offset))
+        return null
+      },
+      { requiresSameLog: true, signal: AbortSignal.timeout(POLL.timeout) },
+    ).catch((error: KafkaError) => error.code)
+    return { offsets, code }
+  }
+  const code = 'OFFSET_OUT_OF_RANGE'
+  expect(await Promise.all([read(0, 3), read(2, 3), read(3, null)])).toMatchObject([
+    { code },
+    { offsets: [], code },
+    { offsets: [], code },
+  ])
+})
+
+it('a bounded read continues after deleted records, and waits for an end in the future', async () => {
+  const { server, kafka, admin } = await start()
+  await kafka.producer().send('jobs', { value: 'retained' })
+  await admin.topics.deleteRecords({ topic: 'jobs', partition: 0, offset: 1 })
+  const values: string[] = []
+  const range = { topic: 'jobs', partition: 0, from: 0, to: 3, endsInFuture: true }
+  const reading = readRanges(kafka, [range], async (records) => {
+    values.push(...records.map(({ value }) => String(value)))
+    return null
+  })
+  await expect.poll(() => values, POLL).toEqual(['retained'])
+  await server.clock.advance(10_000)
+  await kafka.producer().send('jobs', { value: 'new' })
+  await reading
+  expect(values).toEqual(['retained', 'new'])
 })

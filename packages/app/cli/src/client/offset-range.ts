@@ -56,7 +56,7 @@ export async function resolveRange(
 ): Promise<PartitionRange[]> {
   const [starts, ends] = await Promise.all([offsets.list(selection, 'start'), offsets.list(selection, 'end')])
   const find = async (bound: Bound): Promise<number[]> => {
-    if ('time' in bound) return (await offsets.list(selection, bound.time)).map(({ offset }) => offset)
+    if ('time' in bound) return (await offsets.list(starts, bound.time)).map(({ offset }) => offset)
     return starts.map((start, index) => {
       if ('offset' in bound) return bound.offset
       return (bound.anchor === 'start' ? start : ends[index]!).offset + bound.shift
@@ -68,5 +68,6 @@ export async function resolveRange(
     partition,
     from: Math.min(Math.max(first[index]!, start), ends[index]!.offset),
     to: last === null ? null : last[index]!,
+    endsInFuture: last !== null && last[index]! > ends[index]!.offset,
   }))
 }

@@ -1,18 +1,22 @@
 import type { Timer } from '@ottla/base'
+import { partial } from '../admin/partial.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
-import { KafkaError } from '../errors.ts'
 import type { Kafka } from '../kafka.ts'
 import type { Consumer } from './consumer.ts'
-import type { FetchOptions, PositionReset } from './options.ts'
+import type { FetchOptions } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
+import { SameLogGuard } from './same-log-guard.ts'
 
 /** How often to check for completion. A range that ends in a transaction marker or gap delivers no final batch. */
 const POLL_INTERVAL_MS = 50
+const END_CHECK_INTERVAL_MS = 2000
 
 /** `to` is exclusive. If it is null, reading never ends. */
 export interface PartitionRange extends TopicPartition {
   readonly from: number
   readonly to: number | null
+  /** The log has not reached `to` yet. Otherwise a log that ends before `to` has been truncated, and the read fails. */
+  readonly endsInFuture?: boolean
 }
 
 export interface ReadOptions extends FetchOptions {
@@ -39,13 +43,14 @@ export async function readRanges(
       .map((range) => [`${range.topic}/${range.partition}`, range]),
   )
   if (unfinished.size === 0) return
+  const guard: SameLogGuard = new SameLogGuard(() => consumer.stop())
   await using consumer = kafka.consumer({
     ...options,
     isTraced: false,
     autoOffsetReset: 'earliest',
     onPositionReset: (reset) => {
       const range = unfinished.get(`${reset.topic}/${reset.partition}`)
-      if (range !== undefined && (range.to !== null || requiresSameLog)) requireSameLog(reset)
+      if (range !== undefined && (range.to !== null || requiresSameLog)) guard.onPositionReset(reset)
       options.onPositionReset?.(reset)
     },
     ...(signal && { signal }),
@@ -62,19 +67,21 @@ export async function readRanges(
       timer = scheduleCompletionCheck()
       if (busy) return
       for (const [key, range] of unfinished) {
-        if (range.to !== null && (consumer.position(range) ?? -1) >= range.to) finish(key)
+        const position = consumer.isAssigned(range) ? consumer.position(range) : null
+        if (position !== null && guard.checkPosition(range, position) && position >= (range.to ?? Infinity)) finish(key)
       }
     })
   let timer = scheduleCompletionCheck()
   const stopWatching = includesNewPartitions ? watchNewPartitions(kafka, consumer, unfinished) : null
+  const stopCheckingEnds = watchLogEnds(kafka, unfinished, guard)
   try {
     await consumer.run({
       eachBatch: async ({ records }) => {
         busy = true
-        const { topic, partition } = records[0]!
+        const { topic, partition, offset: firstOffset } = records[0]!
         const key = `${topic}/${partition}`
         const range = unfinished.get(key)
-        if (range !== undefined) {
+        if (range !== undefined && guard.checkPosition(range, firstOffset)) {
           const { to } = range
           const inRange = to === null ? records : records.filter(({ offset }) => offset < to)
           if (inRange.length > 0 && (await each(inRange)) !== null) consumer.stop()
@@ -86,15 +93,37 @@ export async function readRanges(
   } finally {
     timer.cancel()
     stopWatching?.()
+    stopCheckingEnds()
   }
+  guard.throwIfTruncated()
 }
 
-function requireSameLog({ topic, partition, offset, reason }: PositionReset): void {
-  // Retention has only shortened the same log.
-  if (reason === 'out-of-range') return
-  const code = reason === 'recreated' ? 'INCONSISTENT_TOPIC_ID' : 'OFFSET_OUT_OF_RANGE'
-  const message = `${topic}-${partition} was ${reason} while it was being read at offset ${offset}. Start again to read its current records`
-  throw new KafkaError(code, message, { topic, partition })
+/**
+ * Reports the logs that now end before their range does, until the returned function is called. A consumer does not
+ * notice a truncation ahead of its position. The high watermark of a fetch is no evidence either, because it can move
+ * back after a clean election, whereas ListOffsets never does (KIP-207).
+ */
+function watchLogEnds(kafka: Kafka, ranges: ReadonlyMap<string, PartitionRange>, guard: SameLogGuard): () => void {
+  const { clock } = kafka.engine.world
+  const controller = new AbortController()
+  const { signal } = controller
+  const check = async (): Promise<void> => {
+    const bounded = [...ranges.values()].filter(({ to, endsInFuture }) => to !== null && endsInFuture !== true)
+    if (bounded.length === 0) return
+    // The consumer reports the errors that matter.
+    const ends = await partial(kafka.admin().offsets.list(bounded, 'end', { signal })).catch(() => null)
+    if (signal.aborted) return
+    for (const end of ends?.succeeded ?? []) {
+      if (end.offset < (ranges.get(`${end.topic}/${end.partition}`)?.to ?? -1)) guard.onTruncated(end, end.offset)
+    }
+    timer = schedule()
+  }
+  const schedule = (): Timer => clock.schedule(END_CHECK_INTERVAL_MS, () => void check())
+  let timer = schedule()
+  return () => {
+    timer.cancel()
+    controller.abort()
+  }
 }
 
 /** Adds an endless range for each new partition, until the returned function is called. */
