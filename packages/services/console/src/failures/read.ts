@@ -8,10 +8,11 @@ import type { DeadLetterJob } from '../search/dead-letters.ts'
 const LANE = 'console-records'
 const NO_SEARCH = { filter: '', columns: [], isUntruncated: false, isCommitted: true } as const
 
-/** The source throws at a damaged batch, and when the signal aborts. */
+/** The source throws at a damaged batch, above the memory quota, and when the signal aborts. */
 export async function letterSource(call: Call, deadLetters: DeadLetterJob): Promise<LetterSource> {
   const { kafka, thread, searchLimit, signal } = call
   const masking = await maskingOf(call)
+  const charge = searchLimit.memoryAccount(call.user, signal)
   return async function* ({ topic, partition, from: first, to }) {
     for (let from = first; from < to; ) {
       const range = { topic, partition, from, to }
@@ -35,7 +36,9 @@ export async function letterSource(call: Call, deadLetters: DeadLetterJob): Prom
         const message = `The record ${partition}:${damaged.offset} of ${topic} is damaged: ${damaged.problem!}`
         throw new ApiError(422, 'CORRUPT_MESSAGE', message)
       }
+      charge(result.deadLetterBytes!)
       yield result.deadLetters!
+      charge(-result.deadLetterBytes!)
       from = result.next!
     }
   }

@@ -1,4 +1,4 @@
-import type { RecordRow } from '../record-types.ts'
+import type { Payload, RecordRow, WholeRecord } from '../record-types.ts'
 
 const OBJECT_BYTES = 200
 
@@ -12,4 +12,14 @@ export function sizeOfRow({ key, value, fields = [], allHeaders = [] }: RecordRo
 
 export function sizeOfRows(rows: readonly RecordRow[]): number {
   return rows.reduce((sum, row) => sum + sizeOfRow(row), 0)
+}
+
+export function sizeOfRecord({ key, value, headers }: Pick<WholeRecord, 'key' | 'value' | 'headers'>): number {
+  let bytes = sizeOfPayload(key) + sizeOfPayload(value)
+  for (const header of headers) bytes += header.name.length + sizeOfPayload(header.value)
+  return bytes
+}
+
+function sizeOfPayload(payload: Payload | null): number {
+  return OBJECT_BYTES + (payload?.base64.length ?? 0) + (payload?.decoded?.text.length ?? 0)
 }

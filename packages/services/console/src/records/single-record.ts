@@ -4,6 +4,7 @@ import { ApiError, type Call } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
+import { sizeOfRecord } from './row-size.ts'
 import { maskingOf } from './unmask.ts'
 
 interface RecordPosition {
@@ -28,6 +29,7 @@ export async function wholeRecord(call: Call, location: RecordPosition, isUntrun
   })
   if (found === null) throw missing(location)
   if ('problem' in found) throw new ApiError(422, found.code, found.problem)
+  call.searchLimit.memoryAccount(call.user, call.signal)(sizeOfRecord(found))
   return { ...found, readers: readersOf(await watcher.latest(), location) }
 }
 

@@ -57,6 +57,8 @@ export interface SearchResult {
   /** True if a searched record has masked fields. */
   readonly isMasked: boolean
   readonly deadLetters?: readonly DeadLetter[]
+  /** The estimated memory of `deadLetters`. */
+  readonly deadLetterBytes?: number
 }
 
 const PREVIEW_BYTES = 400
@@ -132,7 +134,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
   const times = { oldest: finite(oldest), newest: finite(newest) }
   const progress = { searched, usedBytes, first, next, isTruncated }
   const result = { records, ranks, hasTransactions, undecoded, isMasked, ...progress, ...times }
-  return letters === null ? result : { ...result, deadLetters: letters.found }
+  return letters === null ? result : { ...result, deadLetters: letters.found, deadLetterBytes: rowBytes }
 }
 
 /** The returned function returns null for a record that does not match the filter. */

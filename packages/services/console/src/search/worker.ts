@@ -3,6 +3,7 @@
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
+import { Semaphore } from '@ottla/base'
 import { schemaValues } from '../records/schema-values.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
 import { Masking, type MaskTools, maskTools } from './masking.ts'
@@ -12,7 +13,10 @@ import { SchemaTexts } from './schema-texts.ts'
 
 /** Any lower, and searches would starve on a busy machine. */
 const LOW_PRIORITY = 10
+/** A job retains its decompressed records while it waits for the registry. */
+const MAX_CONCURRENT_JOBS = 4
 
+const jobSlots = new Semaphore(MAX_CONCURRENT_JOBS)
 let texts: SchemaTexts | null = null
 let tools: Promise<MaskTools> | null = null
 
@@ -48,6 +52,6 @@ function lowerPriority(): void {
 }
 
 parentPort!.on('message', (request: WorkerRequest) => {
-  void handleRequest(request).then((response) => parentPort!.postMessage(response))
+  void jobSlots.runExclusive(() => handleRequest(request)).then((response) => parentPort!.postMessage(response))
 })
 lowerPriority()
