@@ -10,7 +10,9 @@ import type { ActiveController } from '@ottla/controller'
 import type { BaseCall } from '@ottla/dispatch'
 import type { BrokerConfig } from '@ottla/metadata'
 import {
+  type CreateTopicsRequest,
   CreateTopicsRequestType,
+  type CreateTopicsResponse,
   createCreateTopicsRequest,
   createCreateTopicsRequestCreatableTopic,
   createCreateTopicsRequestCreatableTopicConfig,
@@ -24,6 +26,8 @@ import type { MetadataView } from './metadata-view.ts'
 const MAX_IN_FLIGHT = 10_000
 /** The maximum number of topics in one request to the controller. */
 const MAX_TOPICS_PER_REQUEST = 100
+/** Every KRaft controller supports this version, which rejects topics above the quota. */
+const CREATE_TOPICS_VERSION = 7
 const CREATE_TIMEOUT_MS = 30_000
 /** How long a request waits for its topics. It blocks later requests on the same connection. */
 const MAX_REQUEST_WAIT_MS = 3000
@@ -35,7 +39,7 @@ const RETRY_BACKOFF_MS = 10_000
 type NewTopic = ReturnType<typeof createCreateTopicsRequestCreatableTopic>
 
 /** The request that needs the topics. null for the broker's own topics. */
-type TriggeringCall = Pick<BaseCall, 'createdTopic'> | null
+type TriggeringCall = Pick<BaseCall, 'createdTopic' | 'principal' | 'clientHost' | 'clientId'> | null
 
 interface Failure {
   readonly reason: string
@@ -115,11 +119,11 @@ export class AutoTopics {
     describe: (name: string) => NewTopic,
     cause: TriggeringCall,
   ): Promise<void> {
-    const { controller, events, logger } = this.#options
+    const { events, logger } = this.#options
     try {
       const topics = names.map(describe)
       const request = createCreateTopicsRequest({ topics, timeoutMs: CREATE_TIMEOUT_MS })
-      const response = await controller.send(CreateTopicsRequestType, request)
+      const response = await this.#send(request, cause)
       for (const { name, errorCode, errorMessage, numPartitions } of response.topics) {
         if (errorCode === ErrorCode.NONE) {
           this.#failures.delete(name)
@@ -135,13 +139,26 @@ export class AutoTopics {
     }
   }
 
+  /** A client's topics are created in its name, so that they count against its mutation quota (KIP-599). */
+  #send(request: CreateTopicsRequest, cause: TriggeringCall): Promise<CreateTopicsResponse> {
+    const { controller } = this.#options
+    if (cause === null) return controller.send(CreateTopicsRequestType, request)
+    const { principal, clientHost, clientId } = cause
+    return controller.forward(CreateTopicsRequestType, request, {
+      principal,
+      clientHost,
+      clientId,
+      apiVersion: CREATE_TOPICS_VERSION,
+    })
+  }
+
   #recordFailure(name: string, errorCode: number, errorMessage: string | null): void {
     const isReported = this.#failures.has(name)
     this.#failures.set(name, {
       reason: errorMessage ?? `error ${errorCode}`,
       failedAt: this.#options.clock.monotonic(),
     })
-    if (isReported) return
+    if (isReported || errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED) return
     const remedy =
       errorCode === ErrorCode.INVALID_REPLICATION_FACTOR
         ? `start more brokers, or lower ${REPLICATION_FACTOR_CONFIGS.get(name) ?? 'default.replication.factor'}`

@@ -8,8 +8,10 @@ import {
   createFetchRequest,
   createFetchRequestFetchPartition,
   createFetchRequestFetchTopic,
+  createMetadataRequestTopic,
   ErrorCode,
   FetchRequestType,
+  MetadataRequestType,
 } from '@ottla/protocol'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
@@ -105,6 +107,18 @@ it('rejects new topics above the rate, and tells the client when to retry', asyn
   expect(throttleTimeMs).toBeGreaterThan(9000)
   expect(throttleTimeMs).toBeLessThanOrEqual(10_000)
   expect(await create('b', 1)).toEqual([0, 0])
+  peer.close()
+})
+
+it('charges automatically created topics to the client', async () => {
+  await limit({ user: 'ANONYMOUS', 'client-id': 'test' }, 'controller_mutation_rate', 1)
+  const peer = await machine.clock.drive(machine.connect())
+  const topics = Array.from({ length: 300 }, (_, at) => createMetadataRequestTopic({ name: `new-${at}` }))
+  const type = MetadataRequestType
+  const request = type.create({ topics, allowAutoTopicCreation: true })
+  const response = await machine.clock.drive(peer.request(type, type.response, 12, request))
+  // The burst of 11 partitions, and the one that exceeds it.
+  expect(response.topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE)).toHaveLength(12)
   peer.close()
 })
 
