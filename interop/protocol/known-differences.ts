@@ -31,6 +31,7 @@ export const onPurpose: readonly string[] = [
   'While 256 MiB of records wait in unsent responses, a consumer with more than 8 MiB of them gets one batch in each response.',
   'A client must authenticate within 30 s, with requests of at most 64 KiB. A listener has at most 1,000 connections that have not authenticated.',
   'At `max.connections`, a new connection replaces one that has not authenticated or is idle. In Apache Kafka it waits.',
+  'The reported start offset of a share group includes its latest acknowledgements. In Apache Kafka it can lag behind them.',
 ]
 
 /** How many of KafkaJS's tests pass with `ottla/kafkajs`. `kafkajs-suite.ts` runs them. */
