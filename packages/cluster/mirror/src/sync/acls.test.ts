@@ -160,3 +160,11 @@ it('names each ACL that it leaves out or narrows, unless the target already has 
     omitted.map(({ resource, name }): unknown => expect.stringContaining(`${resource} ${name}`)),
   )
 })
+
+it('does not copy the narrowed form of a local pattern back in a failback', async () => {
+  const patterns = [acl('*'), acl('bill', { ...GROUP, ...PREFIXED })]
+  const { run } = target(['orders', '_schemas'], [...patterns])
+  const needed = [acl('orders', { operation: 'write' }), acl('_schemas')]
+  const source = [acl('orders'), acl('billing', GROUP), ...needed]
+  expect(await run(new AclSync([]), source, ['billing'])).toEqual([...patterns, ...needed])
+})

@@ -46,8 +46,12 @@ export class AclSync {
     const topics = pass.topics().map(({ topic }) => topic.name)
     const sourceAcls = await source.acls.list({}, pass.call)
     const existing = byKey(await pass.local.acls.list({}, pass.call))
+    const localGrants = [...existing].flatMap(([key, acl]) => (isGrant(acl) && !this.#copied.has(key) ? acl : []))
+    // A failback brings back the narrowed copies of this cluster's patterns, which would outlive a revoked pattern.
+    const isCovered = coverageOf(localGrants, controlResources)
+    const isPresent = (key: string, acl: Acl): boolean => existing.has(key) || isCovered(acl)
     const createMissing = async (wanted: Map<string, Acl>, maxReportBytes: number): Promise<void> => {
-      const missing = [...wanted].flatMap(([key, acl]) => (existing.has(key) ? [] : acl))
+      const missing = [...wanted].flatMap(([key, acl]) => (isPresent(key, acl) ? [] : acl))
       await this.#create(pass, missing.filter(isDenial), maxReportBytes)
       await this.#create(pass, missing.filter(isGrant), maxReportBytes)
     }
@@ -60,7 +64,9 @@ export class AclSync {
     await this.#delete(pass, obsolete.filter(isDenial))
 
     const newGroups = groups.filter((name) => !copiedNames.has(name))
-    const candidates = [...narrow(sourceAcls, [], newGroups, controlResources)].filter(([key]) => !existing.has(key))
+    const candidates = [...narrow(sourceAcls, [], newGroups, controlResources)].filter(
+      ([key, acl]) => !isPresent(key, acl),
+    )
     const local = await findLocalGroups(pass, new Set(candidates.map(([, { name }]) => name)))
     for (const name of local)
       pass.warnings.push(`group ${name} is already in use in this cluster, so its ACLs are not copied`)
@@ -127,15 +133,10 @@ function narrow(
   groups: readonly string[],
   control: ControlResources | null,
 ): Map<string, Acl> {
-  const index = new AclIndex(acls.map((acl) => ({ ...bindingOf(acl), acl })))
+  const index = indexOf(acls)
   const narrowed: Acl[] = []
   const add = (resourceType: number, name: string): void => {
-    const isControl = control !== null && requiresLiteralAcl(control, AclOperation.ALL, resourceType, name)
-    for (const { acl } of index.of(resourceType, name)) {
-      const isPattern = !isExplicitAcl(bindingOf(acl), name)
-      // Narrowing must not turn a pattern into the literal grant that opens a control resource.
-      if (!(isControl && isPattern && isGrant(acl))) narrowed.push({ ...acl, name, pattern: 'literal' })
-    }
+    for (const acl of narrowTo(index, resourceType, name, control)) narrowed.push(acl)
     if (narrowed.length > MAX_MATCHES) throw new Error(TOO_MANY_ACLS)
   }
   // An ACL for such a name would allow unmasking another topic, which need not be mirrored.
@@ -143,6 +144,37 @@ function narrow(
   // `*` is a valid group id, but an ACL with that name matches every group. No ACL can have an empty name.
   for (const name of groups) if (name !== WILDCARD && name !== '') add(ResourceType.GROUP, name)
   return byKey(narrowed)
+}
+
+/** Returns a test for whether a literal ACL is the narrowed form of one of `acls`. */
+function coverageOf(acls: readonly Acl[], control: ControlResources | null): (literal: Acl) => boolean {
+  const ruleOf = (acl: Acl): string => keyOf({ ...acl, name: '', pattern: 'literal' })
+  const indexes = new Map(Array.from(Map.groupBy(acls, ruleOf), ([rule, group]) => [rule, indexOf(group)]))
+  return (literal) => {
+    const index = indexes.get(ruleOf(literal))
+    return index !== undefined && narrowTo(index, bindingOf(literal).resourceType, literal.name, control).length > 0
+  }
+}
+
+function indexOf(acls: readonly Acl[]) {
+  return new AclIndex(acls.map((acl) => ({ ...bindingOf(acl), acl })))
+}
+
+/** Returns the ACLs that apply to one resource, as literal ACLs. */
+function narrowTo(
+  index: ReturnType<typeof indexOf>,
+  resourceType: number,
+  name: string,
+  control: ControlResources | null,
+): Acl[] {
+  const narrowed: Acl[] = []
+  const isControl = control !== null && requiresLiteralAcl(control, AclOperation.ALL, resourceType, name)
+  for (const { acl } of index.of(resourceType, name)) {
+    const isPattern = !isExplicitAcl(bindingOf(acl), name)
+    // Narrowing must not turn a pattern into the literal grant that opens a control resource.
+    if (!(isControl && isPattern && isGrant(acl))) narrowed.push({ ...acl, name, pattern: 'literal' })
+  }
+  return narrowed
 }
 
 /** Each entry is an ACL as JSON whose `name` lists all resources that have it. */
