@@ -134,6 +134,37 @@ it('a share group keeps its configs and its progress', async () => {
   expect(leftBehind.join()).toContain('dlq.private is not mirrored')
 })
 
+it('a failback keeps the group configs that were left behind, and removes those that it has copied', async () => {
+  const two = await mirrorOrders()
+  const group = { type: 'group', name: 'workers' } as const
+  const configure = async (kafka: Kafka, change: { set?: Record<string, string>; reset?: string[] }) => {
+    await two.run(kafka.admin().configs.change(group, change))
+    await two.source.clock.runFor(5000)
+  }
+  await two.run(setShareOffsets(two.a.engine, 'workers', [{ ...ORDERS, offset: 0 }], {}))
+  await configure(two.a, {
+    set: { 'errors.deadletterqueue.topic.name': 'dlq.private', 'share.auto.offset.reset': 'earliest' },
+  })
+  await two.run(two.b.admin().mirrors.promote('dr'))
+  await two.reverse()
+  await configure(two.b, { reset: ['share.auto.offset.reset'] })
+  const [described] = await two.run(two.a.admin().configs.describe(group))
+  expect(described!.entries.filter(({ source }) => source === 'group')).toMatchObject([{ value: 'dlq.private' }])
+  expect((await two.caughtUp(two.a)).warnings.join()).toContain('keeps errors.deadletterqueue.topic.name')
+})
+
+it("the source cannot redirect the dead letters of the target's own group before it starts", async () => {
+  const two = await mirrorOrders()
+  const group = { type: 'group', name: 'workers' } as const
+  const name = 'errors.deadletterqueue.topic.name'
+  await two.run(two.a.admin().topics.create('dlq.eve'))
+  await two.run(two.b.admin().configs.change(group, { set: { [name]: 'dlq.payroll' } }))
+  await two.run(two.a.admin().configs.change(group, { set: { [name]: 'dlq.eve' } }))
+  await two.source.clock.runFor(5000)
+  const [described] = await two.run(two.b.admin().configs.describe(group))
+  expect(described!.entries.find((entry) => entry.name === name)?.value).toBe('dlq.payroll')
+})
+
 it('remembers what is left behind after the source has gone', async () => {
   const two = await mirrorOrders()
   await two.run(two.a.admin().topics.create('__private'))

@@ -12,20 +12,29 @@ const CANNOT_LIST: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTE
 export class GroupConfigSync {
   /** Once refused, the request is not repeated, because each denial goes to the source's audit log. */
   #canListResources = true
+  /**
+   * The configs that the source was seen to set, by group. Only these are removed: after a failback, the others include
+   * those that the first mirror had left behind.
+   */
+  #managed = new Map<string, ReadonlySet<string>>()
 
   async run(pass: SyncPass, source: Admin): Promise<void> {
     const leftBehind: string[] = []
     const changes = new Map<string, ReturnType<typeof changeOf>>()
+    const managed = new Map<string, ReadonlySet<string>>()
     for (const names of chunksOf(await this.#selectGroups(pass, source), DESCRIBE_BATCH_SIZE)) {
       const resources = names.map((name) => ({ type: 'group', name }) as const)
       const { succeeded, failed } = await partial(source.configs.describe(resources, pass.call))
       for (const [name, { code }] of failed)
         leftBehind.push(`the configs of ${name}, which cannot be read (${code}). Allow DESCRIBE_CONFIGS in the source`)
       for (const { name, entries } of succeeded) {
-        const change = changeOf(pass, name, entries, leftBehind)
+        const change = changeOf(pass, name, entries, this.#managed.get(name), leftBehind)
+        const inSource = entries.filter((entry) => entry.source === 'group').map((entry) => entry.name)
+        managed.set(name, new Set([...inSource, ...change.reset]))
         if (Object.keys(change.set).length + change.reset.length > 0) changes.set(name, change)
       }
     }
+    this.#managed = managed
     const localGroups = await findLocalGroups(pass, new Set(changes.keys()))
     for (const [name, change] of changes) {
       if (localGroups.has(name))
@@ -57,16 +66,27 @@ export class GroupConfigSync {
   }
 }
 
-function changeOf(pass: SyncPass, group: string, entries: readonly ConfigEntry[], leftBehind: string[]) {
+function changeOf(
+  pass: SyncPass,
+  group: string,
+  entries: readonly ConfigEntry[],
+  managed: ReadonlySet<string> | undefined,
+  leftBehind: string[],
+) {
   const current = pass.world.broker.metadata.image.configs.of(ConfigResourceType.GROUP, group)
+  const isUnmirroredTopic = (name: string, value: string | null): boolean =>
+    name === DEAD_LETTER_TOPIC && value !== null && value !== '' && !pass.isFromSource(value)
   const set: Record<string, string> = {}
   const reset: string[] = []
   for (const { name, value, source } of entries) {
     const desired = source === 'group' ? value : null
-    if (desired === (current.get(name) ?? null)) continue
-    if (desired === null) reset.push(name)
+    const local = current.get(name) ?? null
+    if (desired === local) continue
+    if (isUnmirroredTopic(name, local) || (desired === null && managed?.has(name) !== true))
+      pass.warnings.push(`group ${group} keeps ${name}=${local} in this cluster, which differs from the source`)
+    else if (desired === null) reset.push(name)
     // Brokers write dead letters without an ACL check, so the source must not choose one of this cluster's own topics.
-    else if (name === DEAD_LETTER_TOPIC && desired !== '' && !pass.isFromSource(desired))
+    else if (isUnmirroredTopic(name, desired))
       leftBehind.push(`${name} of group ${group}, because topic ${desired} is not mirrored`)
     else set[name] = desired
   }
