@@ -26,13 +26,21 @@ export interface ItemError {
   readonly reason: string
 }
 
+interface StoredDocument {
+  readonly _source?: unknown
+  readonly error?: ItemError
+}
+
 interface ItemResult {
+  readonly _index: string
   readonly status: number
   readonly error?: ItemError
 }
 
 interface Conflict {
   readonly operation: Operation
+  /** The concrete index, even if the operation names an alias. */
+  readonly index: string
   readonly reason: string
 }
 
@@ -52,25 +60,31 @@ export class BulkWriter {
   /** Rejects with a RetriableError if the operations should be sent again. */
   async write(operations: readonly Operation[]): Promise<void> {
     const conflicts = await this.#send(operations)
-    const taken = conflicts.map(({ operation }) => operation).filter(({ action }) => action === 'create')
+    const taken = conflicts.filter(({ operation }) => operation.action === 'create')
     const outranked = conflicts.filter(({ operation }) => operation.version?.version_type === 'external_gte')
     const [remaining] = await this.#send([...(await this.#relocate(taken)), ...(await this.#override(outranked))])
     if (remaining !== undefined) throw new RetriableError(`another client changes a document: ${remaining.reason}`)
   }
 
   /** An id from an offset is taken after a replay, or by a record of another log. That document must be kept. */
-  async #relocate(operations: readonly Operation[]): Promise<Operation[]> {
-    if (operations.length === 0) return []
-    const request = JSON.stringify({ docs: operations.map(({ target }) => target) })
-    const { body } = requireSuccess(await this.#client.request('POST', '/_mget', request), 'to read existing documents')
-    const { docs } = body as { readonly docs: readonly { readonly _source?: unknown; readonly error?: ItemError }[] }
-    return operations.flatMap((operation, at) => {
+  async #relocate(conflicts: readonly Conflict[]): Promise<Operation[]> {
+    if (conflicts.length === 0) return []
+    let docs = await this.#read(conflicts.map(({ operation }) => operation.target))
+    // An alias of several indices cannot be read by id. It is tried first, because it may carry routing or permissions.
+    if (docs.some(({ error }) => error !== undefined))
+      docs = await this.#read(conflicts.map(({ operation, index }) => ({ ...operation.target, _index: index })))
+    return conflicts.flatMap(({ operation }, at) => {
       const { target, source } = operation
       const { _source: stored, error } = docs[at]!
       if (error !== undefined) throw new RetriableError(`an existing document cannot be read: ${error.reason}`)
       if (isDeepStrictEqual(stored, parseJson(source!))) return []
       return { ...operation, action: 'index', target: { ...target, _id: `${target._id}+${digestOf([source])}` } }
     })
+  }
+
+  async #read(targets: readonly Operation['target'][]): Promise<readonly StoredDocument[]> {
+    const response = await this.#client.request('POST', '/_mget', JSON.stringify({ docs: targets }))
+    return (requireSuccess(response, 'to read existing documents').body as { readonly docs: StoredDocument[] }).docs
   }
 
   /**
@@ -100,13 +114,13 @@ export class BulkWriter {
     const results = items.map((item) => Object.values(item)[0]!)
     for (const [at, result] of results.entries()) checkResult(operations[at]!, result)
     const conflicts = new Map<string, Conflict[]>()
-    for (const [at, { status, error }] of results.entries()) {
+    for (const [at, { _index: index, status, error }] of results.entries()) {
       const operation = operations[at]!
       const key = `${operation.target._index}/${operation.target._id}`
       if (error === undefined) conflicts.delete(key)
       else if (status !== CONFLICT) await this.#context.onMalformed(operation.record, error)
-      else if (conflicts.has(key)) conflicts.get(key)!.push({ operation, reason: error.reason })
-      else conflicts.set(key, [{ operation, reason: error.reason }])
+      else if (conflicts.has(key)) conflicts.get(key)!.push({ operation, index, reason: error.reason })
+      else conflicts.set(key, [{ operation, index, reason: error.reason }])
     }
     return [...conflicts.values()].flat()
   }

@@ -1,10 +1,12 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { readConfig } from '../../config/read.ts'
 import type { SinkConnector, SinkRecord } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
+import { BulkWriter } from './bulk-writer.ts'
+import type { SearchClient } from './client.ts'
 import { searchConfig } from './config.ts'
 import { operationOf } from './document.ts'
 import { elasticsearchSink } from './sink.ts'
@@ -74,6 +76,21 @@ it('writes again if the server is busy, and rejects only documents that it refus
   expect(bulks[0]!.split('\n')[0]).toBe(
     '{"index":{"_index":"orders","_id":"k","version":4,"version_type":"external_gte"}}',
   )
+})
+
+it('recognizes a replayed document behind a rollover alias', async () => {
+  const config = readConfig(searchConfig, { 'connection.url': 'http://a', 'key.ignore': 'true' })
+  const conflict = { _index: 'orders-2', status: 409, error: { type: 'version_conflict_engine_exception', reason: '' } }
+  const request = vi.fn<SearchClient['request']>()
+  for (const body of [
+    { errors: true, items: [{ create: conflict }] },
+    { docs: [{ error: { reason: 'alias [orders] has more than one index associated with it' } }] },
+    { docs: [{ _source: { a: 1 } }] },
+  ])
+    request.mockResolvedValueOnce({ status: 200, body })
+  const writer = new BulkWriter({ request } as unknown as SearchClient, { onMalformed: async () => {} })
+  await writer.write([operationOf(config, record(1, { a: 1 }))!])
+  expect(request).toHaveBeenLastCalledWith('POST', '/_mget', '{"docs":[{"_index":"orders-2","_id":"Orders+0+1"}]}')
 })
 
 it('topic.index.map names the index of a topic', () => {
