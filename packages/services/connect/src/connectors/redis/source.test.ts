@@ -5,6 +5,7 @@ import type { Fields } from '../../data/values.ts'
 import { RetriableError } from '../../errors.ts'
 import { type Command, RedisConnection } from './connection.ts'
 import { redisStreamSource } from './source.ts'
+import { StreamReader } from './stream-reader.ts'
 
 const source = redisStreamSource as SourceConnector
 
@@ -56,4 +57,18 @@ it('reads the entries of a lost response again, before later ones', async () => 
   expect(read.map(({ key }) => key)).toEqual(['1-1', '2-1', '3-1'])
   stored(read[2]!.source, read[2]!.offset)
   expect(redis.pending).toEqual([])
+})
+
+it.each(['read', 'stored'])('does not repeat an entry as an empty one if it is trimmed once %s', async (state) => {
+  let fields: Buffer[] | null = [Buffer.from('v'), Buffer.from('1')]
+  const run = async ([name]: Command): Promise<unknown> => {
+    if (name === 'XGROUP') throw Object.assign(new Error('BUSYGROUP'), { name: 'ReplyError' })
+    return name === 'XREADGROUP' ? [['s', [['1-1', fields]]]] : []
+  }
+  const options = { stream: 's', group: 'g', consumer: 'c', startId: '0', count: 1, blockMs: 1, isAtMostOnce: false }
+  const reader = new StreamReader({ run } as RedisConnection, options, state === 'stored' ? { offset: '1-1' } : null)
+  if (state === 'read') await reader.read()
+  fields = null
+  await reader.join()
+  expect(await reader.read()).toEqual([])
 })

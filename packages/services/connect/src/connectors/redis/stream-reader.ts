@@ -67,9 +67,15 @@ export class StreamReader {
     let entries = (response?.[0][1] ?? []).map(entryOf)
     if (this.#cursor !== NEW_ENTRIES) {
       this.#cursor = entries.at(-1)?.id ?? NEW_ENTRIES
-      const isStored = ({ id }: StreamEntry): boolean => this.#storedId !== null && !isAfter(id, this.#storedId)
+      // A trimmed entry stays pending without its fields, so only its id can be compared.
+      const isStored = ({ id, fields }: StreamEntry): boolean => {
+        const lastId = fields.length === 0 ? this.#storedOffset?.['offset'] : this.#storedId
+        return typeof lastId === 'string' && !isAfter(id, lastId)
+      }
+      const wasRead = ({ id, fields, fingerprint }: StreamEntry): boolean =>
+        fields.length === 0 ? this.#unstored.has(id) : this.#unstored.get(id) === fingerprint
       await this.#acknowledge(entries.filter(isStored).map(({ id }) => id))
-      entries = entries.filter((entry) => !isStored(entry) && this.#unstored.get(entry.id) !== entry.fingerprint)
+      entries = entries.filter((entry) => !isStored(entry) && !wasRead(entry))
     }
     if (isAtMostOnce) await this.#acknowledge(entries.map(({ id }) => id))
     for (const { id, fingerprint } of entries) this.#unstored.set(id, fingerprint)
