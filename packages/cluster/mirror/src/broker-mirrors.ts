@@ -67,7 +67,9 @@ export class BrokerMirrors {
 
   async #deleteOldReports(): Promise<void> {
     const isOld = (key: string): boolean =>
-      ![...configsOf(this.#world).links.values()].some(({ id }) => key.startsWith(`${id}/`))
+      ![...configsOf(this.#world).links.values()].some(({ id, previousId }) =>
+        [id, previousId].includes(key.split('/')[0]),
+      )
     const old = this.#status.reports.keys().filter(isOld)
     if (old.length === 0) return
     // A report may belong to a new mirror that is not in this broker's metadata yet.

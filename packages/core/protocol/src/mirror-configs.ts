@@ -23,6 +23,8 @@ export type DesiredMirrorState = 'mirroring' | 'paused' | 'promoting' | 'stoppin
 export interface MirrorLink {
   /** A random id that distinguishes this mirror from an earlier one with the same name. */
   readonly id: string
+  /** The id of the stopped mirror that this one replaced in a failback. This mirror manages its copied ACLs. */
+  readonly previousId?: string
   readonly order: DesiredMirrorState
   /** The bootstrap servers of the source, separated by commas. */
   readonly from: string
@@ -80,6 +82,7 @@ const optional =
 
 const LINK_FIELDS: Readonly<Record<keyof MirrorLink, Check>> = {
   id: isString,
+  previousId: optional(isString),
   order: (value) => ['mirroring', 'paused', 'promoting', 'stopping'].includes(value as string),
   from: isString,
   configFile: optional(isString),

@@ -7,6 +7,7 @@
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
 import { commitOffsets, committedOffsets, groupReportKey, setShareOffsets, shareOffsets } from '@ottla/client/internal'
+import type { MirrorLink } from '@ottla/protocol'
 import type { StatusTopic } from '../status-topic.ts'
 import { chunksOf, nameOf, type SyncPass } from './sync-pass.ts'
 
@@ -26,16 +27,25 @@ type OffsetRanges = ReadonlyMap<string, { readonly start: number; readonly end: 
 export class GroupSync {
   readonly #status: StatusTopic
   #written = new Map<string, { readonly offsets: string; readonly atMs: number }>()
+  /** The source's groups that the mirror selects. null until they have been listed. */
+  #selected: ReadonlySet<string> | null = null
 
   constructor(status: StatusTopic) {
     this.#status = status
   }
 
   /** The groups that have offsets in a mirrored topic. The reports survive a restart, but lag by one pass. */
-  mirroredGroups(linkId: string): string[] {
+  mirroredGroups({ id, previousId, groups }: MirrorLink): string[] {
+    // Otherwise, the groups of a replaced mirror would lose their ACLs until their offsets are copied again.
+    const previous = previousId === undefined || groups === undefined ? [] : this.#reportedGroups(previousId)
+    const inherited = previous.filter((groupId) => this.#selected?.has(groupId) ?? true)
+    return [...new Set([...inherited, ...this.#reportedGroups(id), ...this.#written.keys()])]
+  }
+
+  #reportedGroups(linkId: string): string[] {
     const prefix = groupReportKey(linkId, '')
     const reported = this.#status.reports.keys().filter((key) => key.startsWith(prefix))
-    return [...new Set([...reported.map((key) => key.slice(prefix.length)), ...this.#written.keys()])]
+    return reported.map((key) => key.slice(prefix.length))
   }
 
   /** `healthy` has the partitions whose offsets mean the same in both clusters, as `topic-partition`. */
@@ -48,6 +58,7 @@ export class GroupSync {
     const all = await source.admin().groups.list(pass.call)
     const groups = all.filter(({ groupId }) => pattern.matches(groupId))
     const names = new Set(groups.map(({ groupId }) => groupId))
+    this.#selected = names
     this.#written = new Map([...this.#written].filter(([groupId]) => names.has(groupId)))
     const leftBehind = all
       .filter(({ groupId }) => !names.has(groupId))

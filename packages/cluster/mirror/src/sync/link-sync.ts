@@ -109,12 +109,14 @@ export class LinkSync {
     }
     await pass.attempt('ACLs', async () => {
       this.#acls ??= new AclSync(this.#copiedAcls())
-      await this.#acls.run(pass, source.admin(), this.#groups.mirroredGroups(pass.link.id))
+      await this.#acls.run(pass, source.admin(), this.#groups.mirroredGroups(pass.link))
     })
   }
 
   #copiedAcls(): readonly string[] {
-    return this.#acls?.report ?? this.#status.reports.ofLink(this.#initialLink.id)?.acls ?? []
+    const { id, previousId = id } = this.#initialLink
+    const { reports } = this.#status
+    return this.#acls?.report ?? (reports.ofLink(id) ?? reports.ofLink(previousId))?.acls ?? []
   }
 
   async #stop({ link, local, call }: SyncPass): Promise<void> {

@@ -69,10 +69,13 @@ export class Mirrors {
     await this.createWith(name, settings, 'mirroring', new Map(), options)
   }
 
-  /** @internal Creates the mirror and the `MirrorTopicState` of existing topics in one step. */
+  /**
+   * @internal Creates the mirror and the `MirrorTopicState` of existing topics in one step, which also replaces the
+   * stopped mirror `previousId`.
+   */
   async createWith(
     name: string,
-    settings: MirrorSettings,
+    settings: MirrorSettings & Pick<MirrorLink, 'previousId'>,
     order: DesiredMirrorState,
     topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
     options: AdminCallOptions = {},
@@ -89,7 +92,7 @@ export class Mirrors {
       order,
     })
     const { links, hasFloor } = await this.stored(options)
-    if (links.has(name)) throw invalid(`the mirror "${name}" exists already`)
+    if (links.has(name) && links.get(name)!.id !== link.previousId) throw invalid(`the mirror "${name}" exists already`)
     const set = { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) }
     for (const [topic, topicState] of topicStates) {
       set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({

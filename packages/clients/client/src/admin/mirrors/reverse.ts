@@ -90,9 +90,9 @@ export async function beginReverse(
   checkGroupsStopped(plan.groups)
   const existing = (await old.mirrors.list()).find((one) => one.name === name)
   // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
-  if (existing?.state === 'stopped') await old.mirrors.delete(name)
+  const predecessor = existing?.state === 'stopped' ? await retireMirror(old, name, plan) : {}
   if (existing?.state !== 'paused' || existing.from !== connection.from) {
-    await old.mirrors.createWith(name, { ...plan.settings, ...connection }, 'paused', plan.topicStates)
+    await old.mirrors.createWith(name, { ...plan.settings, ...connection, ...predecessor }, 'paused', plan.topicStates)
   }
   await fenceProducers(oldKafka, await openTransactions(oldKafka, plan.topicStates))
   const extra = await extraRecords(old, plan.topicStates)
@@ -101,6 +101,22 @@ export async function beginReverse(
   await rewindGroups(oldKafka, rewinds)
   await trimLocalLedgers(oldKafka, plan.topicStates)
   return extra
+}
+
+/**
+ * Deletes a stopped mirror, unless it had the same source as the new one. That one must be replaced in one step,
+ * because the brokers forget which ACLs a deleted mirror has copied.
+ */
+async function retireMirror(old: Admin, name: string, plan: ReversePlan): Promise<{ previousId?: string }> {
+  const { links, topicStates } = await old.mirrors.stored()
+  const { id } = links.get(name)!
+  const hasSameSource = [...topicStates].some(
+    ([topic, { linkId, sourceClusterId }]) =>
+      linkId === id && sourceClusterId === plan.topicStates.get(topic)?.sourceClusterId,
+  )
+  if (hasSameSource) return { previousId: id }
+  await old.mirrors.delete(name)
+  return {}
 }
 
 function checkGroupsStopped(rewinds: readonly GroupRewind[]): void {
