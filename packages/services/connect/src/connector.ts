@@ -112,6 +112,11 @@ export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
   readonly touch: () => void
   /** True once records have had encrypted or tagged data. The sink must then log nothing that could quote a value. */
   readonly hasSecrets?: () => boolean
+  /**
+   * @internal Throws a RetriableError if the partition of the current `write` is being reassigned. A sink that retries
+   * within `write` calls it before each attempt, so that it does not overwrite newer values from the next owner.
+   */
+  readonly throwIfStale?: () => void
   /** @internal Differs between tasks and between clusters, and is stable across restarts. */
   readonly instanceId?: string
   /** @internal Reads the fingerprint of another record. Resolves to null if the log has no record at that offset. */

@@ -1,6 +1,6 @@
 /** Tracks which log a sink's offsets belong to, so that they are never applied to another one. */
 import { compareLogs, type LogPosition } from '@ottla/base'
-import type { Consumer, Kafka, RecordBatch, TopicPartition } from '@ottla/client'
+import type { Consumer, ConsumerRecord, Kafka, RecordBatch, TopicPartition } from '@ottla/client'
 import type { TopicOffset } from '../connector.ts'
 
 const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
@@ -21,13 +21,13 @@ export class SinkPositions {
     return delivered === undefined || continues(delivered, { ...batch.log, offset: batch.records[0]!.offset })
   }
 
-  markDelivered(batch: RecordBatch): void {
-    const { offset, leaderEpoch } = batch.records.at(-1)!
+  markDelivered(batch: RecordBatch, last: ConsumerRecord = batch.records.at(-1)!): void {
+    const { offset, leaderEpoch } = last
     this.#delivered.set(keyOf(batch), { ...batch.log, offset: offset + 1, leaderEpoch })
   }
 
-  markWritten(batch: RecordBatch): void {
-    const { topic, partition, offset } = batch.records.at(-1)!
+  markWritten(batch: RecordBatch, last: ConsumerRecord = batch.records.at(-1)!): void {
+    const { topic, partition, offset } = last
     this.#uncommitted.set(keyOf(batch), { topic, partition, offset: offset + 1 })
   }
 

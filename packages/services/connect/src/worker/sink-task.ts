@@ -147,14 +147,20 @@ class WorkerSinkTask {
       touch: () => this.#batch?.touch(),
       hasSecrets: () => this.#hasSecrets(),
       fingerprintAt: (position) => fingerprintAt(this.#kafka, position, signal).catch(retryKafkaError),
+      throwIfStale: () => this.#throwIfStale(),
       confirmOwnership: () => this.#confirmOwnership().catch(retryKafkaError),
     }
   }
 
+  #throwIfStale(): void {
+    const { topic, partition, isStale } = this.#batch!
+    if (isStale) throw new RetriableError(`${topic}-${partition} is being reassigned`)
+  }
+
   /** The coordinator rejects the commit of a member that it has replaced. */
   async #confirmOwnership(): Promise<void> {
-    const { topic, partition, records, isStale } = this.#batch!
-    if (isStale) throw new RetriableError(`${topic}-${partition} is being reassigned`)
+    this.#throwIfStale()
+    const { topic, partition, records } = this.#batch!
     await this.#consumer.commit([{ topic, partition, offset: records[0]!.offset }])
   }
 
@@ -174,17 +180,31 @@ class WorkerSinkTask {
     if (!this.#positions.isContinuedBy(batch) && !(await this.#withRetries(() => this.#finishLog(batch)))) return false
     this.#positions.markDelivered(batch)
     const records: SinkRecord[] = []
+    const originals: ConsumerRecord[] = []
     for (const original of batch.records) {
       const first = this.#convert(original, batch.log)
       const record = first instanceof Promise ? await this.#convertWithRetries(original, batch.log, first) : first
-      if (record !== null) records.push(record)
+      if (record === null) continue
+      records.push(record)
+      originals.push(original)
     }
     for (let at = 0; at < records.length; at += this.#maxRecords) {
+      if (batch.isStale) {
+        if (at > 0) this.#endBatchAt(batch, originals[at - 1]!)
+        return false
+      }
       const slice = records.slice(at, at + this.#maxRecords)
       if (!(await this.#withRetries(() => this.#sink!.write(slice)))) return false
       batch.touch()
     }
     return true
+  }
+
+  /** Lets the next commit cover the written slices, so that an orderly stop or rebalance does not repeat them. */
+  #endBatchAt(batch: RecordBatch, last: ConsumerRecord): void {
+    batch.resolve(last)
+    this.#positions.markDelivered(batch, last)
+    this.#positions.markWritten(batch, last)
   }
 
   async #process(batch: RecordBatch): Promise<void> {

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { responseText, type WebAddress, webAddress } from '@ottla/base'
 import type { AwsSigner } from '@ottla/object-store/aws'
-import type { SinkRecord } from '../../connector.ts'
+import type { SinkContext, SinkRecord } from '../../connector.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { cappedTimeout, pause } from '../../timers.ts'
 import { formats, signatureHeaders } from './formats.ts'
@@ -27,18 +27,20 @@ export class RecordRejectedError extends DataError {
 /** The server cannot be reached, or says that it is temporarily unavailable. */
 class UnavailableError extends Error {}
 
+type EndpointContext = Pick<SinkContext<never>, 'reportRetry' | 'throwIfStale'>
+
 export class Endpoint {
   readonly #config: HttpSinkConfig
   readonly #address: WebAddress
   readonly #headers: Readonly<Record<string, string>>
-  readonly #reportRetry: (reason: string | null) => void
+  readonly #context: EndpointContext
   /** The `performance.now()` time until which the server has asked us to back off. */
   #busyUntil = 0
   #awsSigner: AwsSigner | null = null
 
-  constructor(config: HttpSinkConfig, reportRetry: (reason: string | null) => void) {
+  constructor(config: HttpSinkConfig, context: EndpointContext) {
     this.#config = config
-    this.#reportRetry = reportRetry
+    this.#context = context
     this.#address = webAddress(config['http.url'])
     const authorization = config['http.headers.authorization'] ?? this.#address.authorization
     this.#headers = {
@@ -58,6 +60,7 @@ export class Endpoint {
       while (performance.now() < this.#busyUntil && !signal.aborted)
         await pause(this.#busyUntil - performance.now(), signal)
       signal.throwIfAborted()
+      this.#context.throwIfStale?.()
       const signature = secret === null ? {} : signatureHeaders(secret, records, body, Date.now())
       try {
         if (await this.#post({ ...headers, ...this.#headers, ...signature }, body, signal)) return
@@ -66,7 +69,7 @@ export class Endpoint {
           error instanceof RecordRejectedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
         const isCounted = !(error instanceof UnavailableError)
         if (isFinal || (isCounted && retriesLeft-- <= 0) || signal.aborted) throw error
-        this.#reportRetry((error as Error).message)
+        this.#context.reportRetry((error as Error).message)
         await pause(Math.max(this.#config['retry.backoff.ms'], isCounted ? 0 : MIN_BACKOFF_MS), signal)
       }
     }
@@ -87,7 +90,7 @@ export class Endpoint {
       const ms = parseRetryAfter(retryAfter, Date.now()) ?? this.#config['retry.backoff.ms']
       const until = performance.now() + Math.min(MAX_BACKOFF_MS, Math.max(MIN_BACKOFF_MS, ms))
       this.#busyUntil = Math.max(this.#busyUntil, until)
-      this.#reportRetry(message)
+      this.#context.reportRetry(message)
       return false
     }
     if (status < 400) throw new ConfigError(`${message}. The sink follows no redirect: put the new address in http.url`)

@@ -47,8 +47,9 @@ function validate(config: HttpSinkConfig): Record<string, string> {
   return problems
 }
 
-function open({ config, props, signal, reject, reportRetry, touch }: SinkContext<typeof httpSinkConfig>): SinkTask {
-  const endpoint = new Endpoint(config, reportRetry)
+function open(context: SinkContext<typeof httpSinkConfig>): SinkTask {
+  const { config, props, signal, reject, touch } = context
+  const endpoint = new Endpoint(config, context)
   const isTolerant = props['errors.tolerance'] === 'all'
   const size = config['batching.enabled'] ? config['batch.max.size'] : 1
   /** Bisects a failed batch to isolate bad records. Only full batches and single records are retried. */
