@@ -41,6 +41,7 @@ export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/s
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
 export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './consumer/record-size.ts'
 export { topicOfLedger } from './dead-letters/headers.ts'
+export { isLedger } from './dead-letters/is-ledger.ts'
 export { Ledger } from './dead-letters/ledger.ts'
 export { beginsWithDeadLetter, countWaiting } from './dead-letters/peek.ts'
 export { currentRanges, type LetterSource } from './dead-letters/read.ts'

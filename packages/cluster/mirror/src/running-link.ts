@@ -4,7 +4,7 @@ import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName 
 import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import { Fetchers } from './copy/fetchers.ts'
 import { MirroredPartition } from './copy/mirrored-partition.ts'
-import { switchRecordOf } from './copy/switch-record.ts'
+import { LedgerChecks, switchRecordOf } from './copy/switch-record.ts'
 import { Loop } from './loop.ts'
 import { Source } from './source.ts'
 import type { StatusTopic } from './status-topic.ts'
@@ -24,7 +24,9 @@ export class RunningLink {
   readonly #fetchers: Fetchers
   readonly #reporting: Loop
   readonly #finalReports = new Map<string, PartitionReport>()
+  readonly #ledgerChecks: LedgerChecks
   #link: MirrorLink
+  #topicStates: ReadonlyMap<string, MirrorTopicState> = new Map()
   #partitions = new Map<Partition, MirroredPartition>()
   #sync: LinkSync | null = null
   #lastReport = { summary: '', atMs: -Infinity }
@@ -35,6 +37,7 @@ export class RunningLink {
     this.#world = world
     this.#status = status
     this.#link = link
+    this.#ledgerChecks = new LedgerChecks(world)
     this.#source = new Source(world, link)
     this.#fetchers = new Fetchers(clock, this.#source)
     this.#reporting = new Loop(clock, () => this.#report())
@@ -55,14 +58,12 @@ export class RunningLink {
   update(link: MirrorLink, topicStates: ReadonlyMap<string, MirrorTopicState>): void {
     const isNewDesiredState = link.order !== this.#link.order
     this.#link = link
+    this.#topicStates = topicStates
     const active = [...topicStates].filter(
       ([, topicState]) => topicState.linkId === link.id && topicState.writableTopicId === undefined,
     )
     const total = this.#updatePartitions(active)
-    const { topics } = this.#world.broker.metadata.image
-    for (const [{ topic, index }, mirrored] of this.#partitions) {
-      if (index === 0) mirrored.switchRecord = switchRecordOf(topic, link, topicStates, topics)
-    }
+    this.#updateSwitchRecords()
     this.#fetchers.bytesPerSecond =
       ((link.bytesPerSecond ?? Infinity) * Math.max(1, this.#partitions.size)) / Math.max(1, total)
     this.#fetchers.assign([...this.#partitions.values()])
@@ -113,8 +114,17 @@ export class RunningLink {
     return total
   }
 
+  #updateSwitchRecords(): void {
+    const { topics } = this.#world.broker.metadata.image
+    for (const [{ topic, index }, mirrored] of this.#partitions) {
+      if (index === 0)
+        mirrored.switchRecord = switchRecordOf(topic, this.#link, this.#topicStates, topics, this.#ledgerChecks)
+    }
+  }
+
   async #report(): Promise<number> {
     const { broker, logger } = this.#world
+    this.#updateSwitchRecords()
     for (const one of this.#partitions.values()) one.advance()
     const partitions = this.reports()
     const summary = partitions

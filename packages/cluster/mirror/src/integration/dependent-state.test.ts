@@ -240,3 +240,13 @@ it.each(['ahead of its topic', 'created after the failover'])(
     expect(await redrive(two.a)).toBe(0)
   },
 )
+
+it.each(['mirrored', 'not mirrored'])('a topic that is only named like a ledger stays unchanged (%s)', async (kind) => {
+  const two = await TwoClusters.start()
+  await two.run(two.a.admin().topics.create(['orders', 'orders.redriven']))
+  await two.write(two.a, 'orders.redriven', 'mine')
+  await two.mirror(kind === 'mirrored' ? {} : { exclude: 'orders.redriven' })
+  await two.run(two.b.admin().mirrors.promote('dr'))
+  await two.reverse()
+  expect(await two.read(two.a, 'orders.redriven')).toEqual(['0:mine'])
+})

@@ -211,3 +211,16 @@ it('tells a hidden topic from one that was deleted along with the permission to 
   expect((await site.backUp()).problems).toEqual([expect.stringContaining('hidden-0')])
   expect(site.warnings).toContainEqual(expect.stringContaining('topic retired was deleted'))
 })
+
+it('hands over a dead letter ledger, but not a topic that is only named like one', async () => {
+  const site = await Site.start()
+  for (const topic of ['orders', 'orders.redriven', 'dead']) await site.write(topic, ['a'])
+  const [dead] = await site.run(site.kafka.admin().topics.describe('dead'))
+  await site.run(
+    site.kafka.producer().send('dead.redriven', { partition: 0, key: `${dead!.id}/0/0`, value: '[[0,1]]' }),
+  )
+  await site.backUp()
+  const kafka = await site.restored()
+  expect(await site.read(kafka, 'orders.redriven')).toEqual(['0:a'])
+  expect((await site.read(kafka, 'dead.redriven'))[1]).toContain('"ends":[1]')
+})

@@ -1,7 +1,7 @@
 import { ledgerHandoverRecord, type SwitchRecord, schemaIdGapRecord } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { topicOfLedger } from '@ottla/client/internal'
+import { isLedger, topicOfLedger } from '@ottla/client/internal'
 import { BatchBuilder, type MirrorTopicState } from '@ottla/protocol'
 import { PartitionRestore } from './partition-restore.ts'
 
@@ -25,7 +25,7 @@ async function recordFor(
   const { cluster, offsets, topics } = kafka.admin()
   if (topic === SCHEMAS_TOPIC) return schemaIdGapRecord((await cluster.describe()).clusterId)
   const name = topicOfLedger(topic)
-  if (name === null || !marks.has(name)) return null
+  if (name === null || !marks.has(name) || !(await isLedger(kafka.engine, topic))) return null
   const { id } = (await topics.describe(name))[0]!
   const ends = (await offsets.list(name, 'end')).map(({ offset }) => offset)
   return ledgerHandoverRecord(id, { from: marks.get(name)!.sourceTopicId, to: id, ends })

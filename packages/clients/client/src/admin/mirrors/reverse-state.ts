@@ -2,6 +2,7 @@
 import { ledgerHandoverRecord, randomUuid } from '@ottla/base'
 import { batchBaseOffset, batchNextOffset, batchProducerId, InitProducerIdRequestType } from '@ottla/protocol'
 import { ledgerTopicOf } from '../../dead-letters/headers.ts'
+import { isLedger } from '../../dead-letters/is-ledger.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { transactionCoordinator } from '../../engine/destination.ts'
 import { fetchBatches } from '../../engine/fetch-batches.ts'
@@ -105,7 +106,7 @@ export async function trimLocalLedgers(old: Kafka, truncations: Truncations): Pr
   const ids = new Map((await old.admin().topics.list()).map(({ name, id }) => [name, id]))
   for (const [topic, { truncateTo: ends = [] }] of truncations) {
     const ledger = ledgerTopicOf(topic)
-    if (!ids.has(ledger) || truncations.has(ledger)) continue
+    if (!ids.has(ledger) || truncations.has(ledger) || !(await isLedger(old.engine, ledger))) continue
     const id = ids.get(topic)!
     await using producer = old.producer()
     await producer.send(ledger, {
