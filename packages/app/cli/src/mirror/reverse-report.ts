@@ -5,7 +5,7 @@ import { type ReversePlan, readRanges } from '@ottla/client/internal'
 import { printList } from './losses.ts'
 
 export async function printDependentState(oldSource: Kafka, plan: ReversePlan): Promise<void> {
-  const { aborted, extra, groups, transactions, unmirrored } = plan
+  const { aborted, extra, groups, transactions, unchecked, unmirrored } = plan
   printList(
     'Aborted by the failover, although the old source may have committed them',
     aborted.map(({ topic, partition, from, to }) => `${topic}-${partition}: offsets ${from} to ${to - 1}`),
@@ -29,6 +29,7 @@ export async function printDependentState(oldSource: Kafka, plan: ReversePlan): 
     groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId),
   )
   printList('Open transactions that are aborted', transactions)
+  printList('Warnings', unchecked)
   printList(
     'Topics that were never mirrored, and stay as they are',
     unmirrored.map(({ topic, isInBoth }) =>

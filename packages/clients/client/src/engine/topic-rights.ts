@@ -54,7 +54,12 @@ export async function rightsOfTopics(engine: Engine, names: readonly string[]): 
 }
 
 /** Whether the user has ALTER for the cluster (KIP-430). null if the broker is too old to report it. */
-export async function mayAlterCluster(engine: Engine): Promise<boolean | null> {
+export function mayAlterCluster(engine: Engine): Promise<boolean | null> {
+  return isAllowedOnCluster(engine, ALTER)
+}
+
+/** Like `mayAlterCluster`, for any `AclOperation`. */
+export async function isAllowedOnCluster(engine: Engine, operation: number): Promise<boolean | null> {
   const body = (version: number): MetadataRequest =>
     MetadataRequestType.create({
       topics: [],
@@ -64,7 +69,7 @@ export async function mayAlterCluster(engine: Engine): Promise<boolean | null> {
     maxVersion: LAST_VERSION_WITH_CLUSTER_PERMISSIONS,
   })
   const operations = response.clusterAuthorizedOperations
-  return operations < 0 ? null : (operations & (1 << ALTER)) !== 0
+  return operations < 0 ? null : (operations & (1 << operation)) !== 0
 }
 
 /**

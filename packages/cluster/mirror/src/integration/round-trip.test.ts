@@ -49,3 +49,29 @@ it('revocations reach the standby after each round trip, and do not come back', 
     expect([await users(two.a), await users(two.b)]).toEqual([remaining, [...remaining, 'local']])
   }
 })
+
+it('the plan of a failback names what the operator is not allowed to see', async () => {
+  const two = await TwoClusters.start({ properties: { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' } })
+  await two.run(two.a.admin().topics.create('orders'))
+  await two.mirror()
+  await two.run(two.b.admin().mirrors.failover('dr'))
+  void two.a
+    .producer({ transactionalId: 'hidden' })
+    .transact((transaction) => transaction.send('orders', { value: '' }).then(() => new Promise(() => {})))
+  await two.source.clock.runFor(3000)
+  expect(await two.run(planReverse(two.b, two.a, 'dr'))).toMatchObject({ transactions: ['hidden'], unchecked: [] })
+
+  const denial = { ...READ, principal: 'User:ANONYMOUS', operation: 'describe', permission: 'deny' } as const
+  const onCluster = { ...denial, resource: 'cluster', name: 'kafka-cluster' } as const
+  const acls: Acl[] = [
+    { ...onCluster, operation: 'all', permission: 'allow' },
+    onCluster,
+    { ...denial, resource: 'transactional-id', name: 'hidden' },
+  ]
+  await two.run(two.a.admin().acls.create(acls))
+  await two.source.clock.runFor(1000)
+  expect(await two.run(planReverse(two.b, two.a, 'dr'))).toMatchObject({
+    transactions: [],
+    unchecked: [expect.stringContaining('DESCRIBE on the cluster'), expect.stringContaining('orders-0')],
+  })
+})

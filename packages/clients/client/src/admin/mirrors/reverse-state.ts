@@ -1,14 +1,22 @@
 /** The state of the old source that refers to the records that a failback removes. */
 import { ledgerHandoverRecord, randomUuid } from '@ottla/base'
-import { batchBaseOffset, batchNextOffset, batchProducerId, InitProducerIdRequestType } from '@ottla/protocol'
+import {
+  AclOperation,
+  batchBaseOffset,
+  batchNextOffset,
+  batchProducerId,
+  InitProducerIdRequestType,
+} from '@ottla/protocol'
 import { ledgerTopicOf } from '../../dead-letters/headers.ts'
 import { isLedger } from '../../dead-letters/is-ledger.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { transactionCoordinator } from '../../engine/destination.ts'
 import { fetchBatches } from '../../engine/fetch-batches.ts'
+import { isAllowedOnCluster } from '../../engine/topic-rights.ts'
 import type { Kafka } from '../../kafka.ts'
 import type { Range } from '../../store/committed-records.ts'
 import { type CommittedOffset, commitOffsets } from '../committed.ts'
+import { partial } from '../partial.ts'
 import { partitionName } from '../partitions.ts'
 import { setShareOffsets } from '../share-groups.ts'
 import { batchesOf } from './verify.ts'
@@ -67,6 +75,28 @@ export async function openTransactions(old: Kafka, topics: Truncations): Promise
     if (partitions.some(({ topic }) => topics.has(topic))) ids.push(transactionalId)
   }
   return ids
+}
+
+/** Brokers silently omit the groups and transactions that the caller may not describe, so a failback misses them. */
+export async function describeUnchecked(old: Kafka, removed: readonly Range[], topics: Truncations): Promise<string[]> {
+  const lines: string[] = []
+  if (removed.length > 0 && (await isAllowedOnCluster(old.engine, AclOperation.DESCRIBE)) === false)
+    lines.push(
+      'groups that you may not describe are not rewound, and may skip records. You need DESCRIBE on the cluster to list all groups',
+    )
+  if (topics.size === 0) return lines
+  const { transactions } = old.admin()
+  const { succeeded, failed } = await partial(transactions.producers([...topics.keys()]))
+  for (const [name, { code }] of failed) lines.push(`${name}: its open transactions cannot be listed (${code})`)
+  const visible = new Set((await transactions.list()).map(({ producerId }) => producerId))
+  for (const producer of succeeded) {
+    if (producer.openSince === null || visible.has(producer.producerId)) continue
+    lines.push(
+      `${partitionName(producer)}: producer ${producer.producerId} has an open transaction and is not fenced, ` +
+        'so its commit would be lost. Stop it, or obtain WRITE on its transactional id',
+    )
+  }
+  return lines
 }
 
 /** Aborts the transactions. A read-only topic discards markers, so their commits would be acknowledged and lost. */

@@ -8,6 +8,7 @@ import type { Range } from '../../store/committed-records.ts'
 import type { Admin } from '../admin.ts'
 import { partial } from '../partial.ts'
 import {
+  describeUnchecked,
   fenceProducers,
   findAbortedBatches,
   type GroupRewind,
@@ -26,6 +27,8 @@ export interface ReversePlan {
   readonly groups: readonly GroupRewind[]
   /** The transactional ids whose open transactions are aborted. */
   readonly transactions: readonly string[]
+  /** Describes the groups and transactions that the failback misses, because the caller may not see them. */
+  readonly unchecked: readonly string[]
   /** The topics of the old source that were never mirrored. `isInBoth`: the other cluster uses the same name. */
   readonly unmirrored: readonly { readonly topic: string; readonly isInBoth: boolean }[]
   readonly topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>
@@ -67,6 +70,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     aborted: await findAbortedBatches(currentKafka, oldKafka, extra),
     groups: await planGroupRewinds(oldKafka, extra, topicStates),
     transactions: await openTransactions(oldKafka, topicStates),
+    unchecked: await describeUnchecked(oldKafka, extra, topicStates),
     unmirrored: (await old.topics.list())
       .filter((topic) => !topicStates.has(topic.name) && topicPolicy(topic.name).mirror !== 'never')
       .map((topic) => ({ topic: topic.name, isInBoth: ids.has(topic.name) })),
