@@ -10,6 +10,8 @@ import type { World } from './world.ts'
 export const CANARY_TOPIC = 'canary'
 /** The deadline for a new leader: twice the sum of the longest session, disk and replica lag timeouts. */
 const RECOVERY_TIMEOUT_MS = 120_000
+/** The default of Kafka's clients. Our faster refresh would hide a deposed leader that keeps its clients. */
+const CLIENT_OPTIONS = { metadataMaxAgeMs: 300_000 }
 
 /** The cluster does not serve its clients, although a majority of the nodes is healthy. */
 export class UnavailableError extends Error {
@@ -29,8 +31,8 @@ export class Canary {
   private constructor(world: World, brokers: readonly number[]) {
     this.#world = world
     this.#brokers = brokers
-    this.#writer = new ClientProcess(world, 'canary-writer')
-    this.#reader = new ClientProcess(world, 'canary-reader')
+    this.#writer = new ClientProcess(world, 'canary-writer', 0, CLIENT_OPTIONS)
+    this.#reader = new ClientProcess(world, 'canary-reader', 0, CLIENT_OPTIONS)
     this.#producer = this.#writer.kafka.producer({ deliveryTimeoutMs: RECOVERY_TIMEOUT_MS })
   }
 

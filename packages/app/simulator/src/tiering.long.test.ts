@@ -13,10 +13,24 @@ it('a run with tiered topics uploads, downloads and deletes objects', async () =
   expect(Math.min(put, get, deleted)).toBeGreaterThan(10)
 })
 
-it('finds a store that confirms objects which it has not stored', async () => {
+it('loses no record if the store confirms objects which it has not stored', async () => {
   const connect = Reflect.get(SimBucket.prototype, 'connect')
   vi.spyOn(SimBucket.prototype, 'connect').mockImplementation(function (this: SimBucket, clock) {
     return Object.assign(connect.call(this, clock), { put: () => Promise.resolve() })
+  })
+  expect((await runSeed(RUN)).violations).toEqual([])
+})
+
+it('finds a store that loses objects after the brokers have verified them', async () => {
+  const connect = Reflect.get(SimBucket.prototype, 'connect')
+  vi.spyOn(SimBucket.prototype, 'connect').mockImplementation(function (this: SimBucket, clock) {
+    const store = connect.call(this, clock)
+    const get = store.get.bind(store)
+    store.get = (key, range) => {
+      clock.schedule(2000, () => void this.objects.delete(key))
+      return get(key, range)
+    }
+    return store
   })
   expect((await runSeed(RUN)).violations).not.toEqual([])
 })

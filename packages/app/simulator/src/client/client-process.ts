@@ -13,11 +13,12 @@ export class ClientProcess {
   readonly #host: SimHost
 
   /** `machine` may have had other processes before. */
-  constructor(world: World, machine: string, life = 0) {
+  constructor(world: World, machine: string, life = 0, options: { readonly metadataMaxAgeMs?: number } = {}) {
     this.#world = world
     this.#host = world.network.host(machine)
     this.clock = new ProcessClock(world.clock)
     this.kafka = new Kafka({
+      ...options,
       brokers: hostsOf(world.shape, 'broker').map((host) => `${host}:${BROKER_PORT}`),
       world: {
         clock: this.clock,
