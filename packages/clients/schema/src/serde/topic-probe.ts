@@ -14,7 +14,7 @@ import type { KnownSchema } from './registry-client.ts'
 export interface ProbeTarget {
   readonly topic: string
   readonly part: 'key' | 'value'
-  /** Default: that of the registry connection. */
+  /** @internal Default: that of the registry connection. */
   readonly sampleTopic?: RegistryConnection['sampleTopic']
 }
 

@@ -61,9 +61,9 @@ export async function planGroupRewinds(
   return rewinds
 }
 
-export async function rewindGroups({ engine }: Kafka, rewinds: readonly GroupRewind[]): Promise<void> {
+export async function rewindGroups(old: Kafka, rewinds: readonly GroupRewind[]): Promise<void> {
   for (const { groupId, isShareGroup, offsets } of rewinds)
-    await (isShareGroup ? setShareOffsets : commitOffsets)(engine, groupId, offsets, {})
+    await (isShareGroup ? setShareOffsets : commitOffsets)(old.engine, groupId, offsets, {})
 }
 
 /** Returns the transactional ids with an open transaction in one of the topics. */
@@ -100,10 +100,10 @@ export async function describeUnchecked(old: Kafka, removed: readonly Range[], t
 }
 
 /** Aborts the transactions. A read-only topic discards markers, so their commits would be acknowledged and lost. */
-export async function fenceProducers({ engine }: Kafka, transactionalIds: readonly string[]): Promise<void> {
+export async function fenceProducers(old: Kafka, transactionalIds: readonly string[]): Promise<void> {
   for (const transactionalId of transactionalIds) {
     const request = InitProducerIdRequestType.create({ transactionalId, transactionTimeoutMs: 1 })
-    await engine.call(InitProducerIdRequestType, request, transactionCoordinator(transactionalId))
+    await old.engine.call(InitProducerIdRequestType, request, transactionCoordinator(transactionalId))
   }
 }
 
