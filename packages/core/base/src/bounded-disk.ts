@@ -42,8 +42,11 @@ export class BoundedDisk implements Disk {
   readonly maxOpenFiles: number
   readonly #options: BoundedDiskOptions
   readonly #disk: Disk
-  /** The files with a descriptor. `#evictionCandidate` moves recently used files to the end. */
-  readonly #openFiles = new Set<BoundedFile>()
+  /**
+   * All idle files with a descriptor. `#evictionCandidate` moves recently used files to the end, and removes busy ones
+   * until they are idle again, so that thousands of waiting operations do not each scan thousands of busy files.
+   */
+  readonly #evictable = new Set<BoundedFile>()
   /** The number of used descriptors, including those of directories. */
   #descriptorsInUse = 0
   #waiters: (() => void)[] = []
@@ -64,7 +67,7 @@ export class BoundedDisk implements Disk {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const handle = await this.openHandle(path, mode)
     const file = new BoundedFile(this, path, mode === 'read' ? 'read' : 'write', handle)
-    this.#openFiles.add(file)
+    this.#evictable.add(file)
     // The new file is not used yet, so it can be closed if other operations wait for a descriptor.
     this.wake()
     return file
@@ -81,12 +84,12 @@ export class BoundedDisk implements Disk {
     }
   }
 
-  onOpened(file: BoundedFile): void {
-    this.#openFiles.add(file)
+  onIdle(file: BoundedFile): void {
+    this.#evictable.add(file)
   }
 
   onClosing(file: BoundedFile): void {
-    this.#openFiles.delete(file)
+    this.#evictable.delete(file)
   }
 
   release(): void {
@@ -157,13 +160,16 @@ export class BoundedDisk implements Disk {
 
   /** A file without a running operation, if possible one that was not used recently. null if all files are busy. */
   #evictionCandidate(): BoundedFile | null {
-    for (const file of this.#openFiles) {
-      if (file.isBusy) continue
+    for (const file of this.#evictable) {
+      if (file.isBusy) {
+        this.#evictable.delete(file)
+        continue
+      }
       if (!file.wasUsed) return file
       // The file gets a second chance: the loop sees it again at the end of the set.
       file.wasUsed = false
-      this.#openFiles.delete(file)
-      this.#openFiles.add(file)
+      this.#evictable.delete(file)
+      this.#evictable.add(file)
     }
     return null
   }
@@ -212,7 +218,9 @@ class BoundedFile implements DiskFile {
   #closing: Promise<void> | null = null
   readonly #onOperationSettled = (): void => {
     this.#activeOperations--
-    if (this.#activeOperations === 0) this.#disk.wake()
+    if (this.#activeOperations > 0) return
+    if (this.#handle !== null && this.#closing === null) this.#disk.onIdle(this)
+    this.#disk.wake()
   }
 
   constructor(disk: BoundedDisk, path: string, mode: 'read' | 'write', handle: DiskFile) {
@@ -312,7 +320,6 @@ class BoundedFile implements DiskFile {
     if (this.#failure !== null) throw this.#failure
     const handle = await this.#disk.openHandle(this.path, this.#mode)
     this.#handle = handle
-    this.#disk.onOpened(this)
     return handle
   }
 }

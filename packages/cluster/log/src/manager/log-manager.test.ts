@@ -21,6 +21,26 @@ import { LogManager } from './log-manager.ts'
 const text = (world: TestWorld, name: string): string | undefined => world.sim.peek(`/logs/${name}`)?.toString()
 
 describe('log manager', () => {
+  it('closes a bounded number of logs at a time', async () => {
+    const world = makeWorld()
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
+    const topicId = randomUuid(world.random)
+    let closing = 0
+    let peak = 0
+    for (let partition = 0; partition < 200; partition++) {
+      const log = await world.clock.drive(manager.create('orders', partition, topicId))
+      const close = log.close.bind(log)
+      log.close = () => {
+        peak = Math.max(peak, ++closing)
+        return close().finally(() => closing--)
+      }
+    }
+    await world.clock.drive(manager.shutdown(1))
+    expect(peak).toBeLessThan(100)
+    expect(text(world, '.kafka_cleanshutdown')).toBeDefined()
+  })
+
   it('a clean stop writes checkpoints and the marker; the next start removes the marker and scans no segment', async () => {
     const world = makeWorld()
     await formatLogDirs(world)

@@ -67,6 +67,8 @@ const READ_BUFFER_EXPIRY_MS = 60_000
 const DEFAULT_CHECKPOINT_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5_000
 const CONCURRENT_LOADS = 8
+/** Enough to keep the disk busy. Thousands of logs closing at once would evict each other's file descriptors. */
+const CONCURRENT_CLOSES = 64
 
 /** Two directories contain the same partition, and it is unknown which one is correct. */
 export class DuplicateLogError extends Error {
@@ -369,8 +371,13 @@ export class LogManager {
   async #close(dir: LogDir, logs: readonly PartitionLog[], brokerEpoch: number): Promise<void> {
     const wal = this.#wals.get(dir)!
     await wal.stop()
-    const closing = logs.map((log) => log.close())
-    await Promise.allSettled(closing)
+    const closing: Promise<boolean>[] = []
+    await forEachConcurrently(logs, CONCURRENT_CLOSES, async (log) => {
+      const closed = log.close()
+      closing.push(closed)
+      // The remaining logs must close too. The error is thrown below.
+      await closed.catch(() => {})
+    })
     if (!dir.online) return
     if (!(await wal.delete())) {
       const remedy = 'start the node again, or run `ottla storage recover`, once the disk has space'
