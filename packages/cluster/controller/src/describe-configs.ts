@@ -9,6 +9,7 @@
  * - A broker describes its own configs and, under the empty name, those for all brokers. For another broker the error
  *   is INVALID_REQUEST, because clients must ask that broker itself.
  * - A broker also has the levels of its loggers.
+ * - Unlike in Apache Kafka, resources beyond 80 MiB of response fail with INVALID_REQUEST.
  */
 import type { LogLevels } from '@ottla/base'
 import type { Access } from '@ottla/dispatch'
@@ -50,6 +51,9 @@ interface ApiError {
   readonly errorMessage: string
 }
 
+/** Fits the largest request of `kafka-topics --describe`, which asks for neither synonyms nor documentation. */
+const MAX_RESPONSE_BYTES = 80 * 1024 * 1024
+const ENTRY_OVERHEAD_BYTES = 9
 const RESOURCE_TYPES: ReadonlySet<number> = new Set(Object.values(ConfigResourceType))
 
 /** The response to DescribeConfigs, for clients of brokers and of controllers. */
@@ -63,53 +67,100 @@ export async function describeConfigs(
   // One resource of an unknown type makes the whole request invalid.
   const hasUnknownType = resources.some(({ resourceType }) => !RESOURCE_TYPES.has(resourceType))
   const authorizationError = authorizeConfigResources(access, 'DESCRIBE_CONFIGS', resources)
-  const results = resources.map((resource) => {
+  // Most topics and groups have no overrides, and can share one description.
+  const defaultsByType = new Map<number, Description>()
+  const describe = (resource: DescribeConfigsRequestDescribeConfigsResource): Description => {
     const { resourceType, resourceName } = resource
-    const found = hasUnknownType
+    const isDefault =
+      resourceType !== ConfigResourceType.BROKER && node.image.configs.of(resourceType, resourceName).size === 0
+    const description =
+      (isDefault ? defaultsByType.get(resourceType) : undefined) ??
+      entriesOf(resource, node).map((entry) => resultOf(entry, includeSynonyms, documentationOf(entry.name)))
+    if (isDefault) defaultsByType.set(resourceType, description)
+    return description
+  }
+  let responseBytes = 0
+  const results = resources.map((resource) => {
+    const { resourceType, resourceName, configurationKeys } = resource
+    const error = hasUnknownType
       ? invalidRequest(errorInfo(ErrorCode.INVALID_REQUEST).text)
-      : (denial(authorizationError(resource)) ?? entriesOf(resource, node))
-    if ('errorCode' in found) {
-      return createDescribeConfigsResponseDescribeConfigsResult({ ...found, resourceType, resourceName })
-    }
-    const configs = found.entries.map((entry) => resultOf(entry, includeSynonyms, documentationOf(entry.name)))
+      : (denial(authorizationError(resource)) ?? validateResource(resource, node) ?? validateSize(responseBytes))
+    if (error !== null)
+      return createDescribeConfigsResponseDescribeConfigsResult({ ...error, resourceType, resourceName })
+    const configs = selectKeys(describe(resource), configurationKeys)
+    responseBytes += estimatedBytes(configs)
     return createDescribeConfigsResponseDescribeConfigsResult({ resourceType, resourceName, configs })
   })
   return createDescribeConfigsResponse({ results })
 }
 
-type LookupResult = { readonly entries: readonly ConfigEntry[] } | ApiError
+type Description = DescribeConfigsResponseDescribeConfigsResourceResult[]
 
-function entriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): LookupResult {
-  const found = allEntriesOf(resource, node)
-  const keys = resource.configurationKeys
-  if ('errorCode' in found || keys === null || keys.length === 0) return found
+function selectKeys(description: Description, keys: readonly string[] | null): Description {
+  if (keys === null || keys.length === 0) return description
   const requested = new Set(keys)
-  return { entries: found.entries.filter(({ name }) => requested.has(name)) }
+  return description.filter(({ name }) => requested.has(name))
 }
 
-function allEntriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): LookupResult {
+function estimatedBytes(description: Description): number {
+  let bytes = 0
+  for (const { name, value, documentation, synonyms } of description) {
+    bytes += ENTRY_OVERHEAD_BYTES + name.length + (value?.length ?? 0) + (documentation?.length ?? 0)
+    for (const synonym of synonyms) bytes += synonym.name.length + (synonym.value?.length ?? 0)
+  }
+  return bytes
+}
+
+function validateSize(responseBytes: number): ApiError | null {
+  return responseBytes < MAX_RESPONSE_BYTES
+    ? null
+    : invalidRequest('The response is too large. Describe fewer resources per request.')
+}
+
+function validateResource(
+  resource: DescribeConfigsRequestDescribeConfigsResource,
+  node: ConfiguredNode,
+): ApiError | null {
+  const { resourceType, resourceName: name } = resource
+  switch (resourceType) {
+    case ConfigResourceType.TOPIC:
+      return missingTopic(name, node)
+    case ConfigResourceType.BROKER:
+      return name === '' ? null : validateBrokerName(name, node)
+    case ConfigResourceType.CLIENT_METRICS:
+      return name === '' ? invalidRequest('Client metrics subscription name must not be empty') : null
+    case ConfigResourceType.GROUP:
+      return name === '' ? invalidRequest('Group name must not be empty') : null
+    default:
+      return (
+        validateLoggerName(name, node) ??
+        (node.logLevels === undefined ? invalidRequest('The log levels of this node are not served.') : null)
+      )
+  }
+}
+
+function entriesOf(
+  resource: DescribeConfigsRequestDescribeConfigsResource,
+  node: ConfiguredNode,
+): readonly ConfigEntry[] {
   const { resourceType, resourceName: name } = resource
   const { configs, image } = node
   const overrides = image.configs.of(resourceType, name)
   switch (resourceType) {
     case ConfigResourceType.TOPIC:
-      return missingTopic(name, node) ?? { entries: configs.describeTopic(overrides) }
+      return configs.describeTopic(overrides)
     case ConfigResourceType.BROKER:
-      if (name === '') return { entries: configs.describeDefaultBroker() }
-      return validateBrokerName(name, node) ?? { entries: configs.describeBroker() }
+      return name === '' ? configs.describeDefaultBroker() : configs.describeBroker()
     case ConfigResourceType.CLIENT_METRICS:
-      if (name === '') return invalidRequest('Client metrics subscription name must not be empty')
-      return { entries: configs.describeClientMetrics(overrides) }
+      return configs.describeClientMetrics(overrides)
     case ConfigResourceType.GROUP:
-      if (name === '') return invalidRequest('Group name must not be empty')
-      return { entries: configs.describeGroup(overrides) }
+      return configs.describeGroup(overrides)
     default:
-      return validateLoggerName(name, node) ?? loggers(node)
+      return loggers(node.logLevels!)
   }
 }
 
-function loggers({ logLevels }: ConfiguredNode): LookupResult {
-  if (logLevels === undefined) return invalidRequest('The log levels of this node are not served.')
+function loggers(logLevels: LogLevels): ConfigEntry[] {
   const common = {
     source: ConfigSource.DYNAMIC_BROKER_LOGGER,
     sensitive: false,
@@ -117,7 +168,7 @@ function loggers({ logLevels }: ConfiguredNode): LookupResult {
     type: 0,
     synonyms: [],
   }
-  return { entries: logLevels.names().map((name) => ({ name, value: logLevels.levelOf(name), ...common })) }
+  return logLevels.names().map((name) => ({ name, value: logLevels.levelOf(name), ...common }))
 }
 
 function missingTopic(name: string, node: ConfiguredNode): ApiError | null {

@@ -1,7 +1,8 @@
 /**
  * Tests DescribeConfigs, IncrementalAlterConfigs, AlterConfigs and ListConfigResources together: changes are read back.
  */
-import { ConfigOperation } from '@ottla/controller'
+import { ConfigOperation, describeConfigs } from '@ottla/controller'
+import type { Access } from '@ottla/dispatch'
 import { ConfigResourceType, ConfigSource, loadConfigDocumentation } from '@ottla/metadata'
 import {
   type AlterConfigsResponse,
@@ -456,4 +457,24 @@ describe('ListConfigResources', () => {
     expect(some.map(({ resourceName }) => resourceName)).toEqual(['1', 'a', 'b'])
     expect(await list(node, 1, 77)).toMatchObject({ errorCode: ErrorCode.UNSUPPORTED_VERSION, configResources: [] })
   })
+})
+
+it('bounds the size of a DescribeConfigs response, and names the resources that did not fit', async () => {
+  const node = await started()
+  const resources = Array.from({ length: 45_000 }, (_, index) =>
+    createDescribeConfigsRequestDescribeConfigsResource({ resourceType: GROUP, resourceName: `g${index}` }),
+  )
+  const request = createDescribeConfigsRequest({ resources, includeSynonyms: true, includeDocumentation: true })
+  const access: Access = {
+    authorize: () => ({ has: () => true }),
+    authorizeAny: () => true,
+    isControlTopic: () => false,
+  }
+  const { results } = await describeConfigs(request, access, {
+    nodeId: BROKER_ID,
+    configs: node.broker.metadata.configs,
+    image: node.broker.metadata.image,
+  })
+  expect(results[0]!.configs.length).toBeGreaterThan(10)
+  expect(results.at(-1)).toMatchObject({ errorCode: ErrorCode.INVALID_REQUEST, configs: [] })
 })
