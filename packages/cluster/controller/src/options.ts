@@ -15,6 +15,8 @@ export interface ControllerOptions {
   readonly defaultPartitions: number
   readonly defaultReplicationFactor: number
   readonly deleteTopicEnable: boolean
+  /** The number of replicas above which a broker gets no new partitions. Unlimited if absent. */
+  readonly maxBrokerPartitions?: number
   /** A log directory of this node is case-insensitive, so new topic names must differ in more than case. */
   readonly hasCaseInsensitiveDisk?: boolean
   /** The burst size of the mutation quota, in seconds of its rate. */
@@ -41,7 +43,10 @@ export function controllerOptionsOf(
   {
     tokenHmac = null,
     ...rest
-  }: Pick<ControllerOptions, 'clusterId' | 'bootstrapRecords' | 'cryptography' | 'hasCaseInsensitiveDisk'> & {
+  }: Pick<
+    ControllerOptions,
+    'clusterId' | 'bootstrapRecords' | 'cryptography' | 'hasCaseInsensitiveDisk' | 'maxBrokerPartitions'
+  > & {
     /** Returns the secret of a delegation token. null if the cluster has none. */
     readonly tokenHmac?: ((tokenId: string) => Buffer) | null
   },

@@ -52,6 +52,8 @@ export class ControllerState {
   readonly controllers: TimelineMap<number, ControllerRegistration> = new TimelineMap(this.timeline)
   readonly topics: TimelineMap<Uuid, TopicState> = new TimelineMap(this.timeline)
   readonly topicIds: TimelineMap<string, Uuid> = new TimelineMap(this.timeline)
+  /** The number of partitions assigned to each broker. */
+  readonly replicaCounts: TimelineMap<number, number> = new TimelineMap(this.timeline)
   /** Topic names by `collisionName`, because two topics must not share a metric name. */
   readonly collisions: TimelineMap<string, readonly string[]> = new TimelineMap(this.timeline)
   /** The users with SCRAM credentials, by `scramKey`. The credentials themselves are only in the images. */
@@ -140,10 +142,10 @@ export class ControllerState {
       this.collisions.set(collision, [...(this.collisions.get(collision) ?? []), name])
     },
     PartitionRecord: (record) =>
-      this.#topic(record.topicId).partitions.set(record.partitionId, partitionRegistrationOf(record)),
+      this.#setPartition(this.#topic(record.topicId), record.partitionId, partitionRegistrationOf(record)),
     PartitionChangeRecord: (record) => {
-      const { partitions } = this.#topic(record.topicId)
-      partitions.set(record.partitionId, changedPartition(partitions.get(record.partitionId)!, record))
+      const topic = this.#topic(record.topicId)
+      this.#setPartition(topic, record.partitionId, changedPartition(topic.partitions.get(record.partitionId)!, record))
     },
     RemoveTopicRecord: (record) => this.#removeTopic(record),
     ClearElrRecord: ({ topicName }) => this.#clearElr(topicName),
@@ -170,6 +172,18 @@ export class ControllerState {
     UnregisterControllerRecord: ({ controllerId }) => void this.controllers.delete(controllerId),
   }
 
+  #setPartition(topic: TopicState, partitionId: number, partition: PartitionRegistration): void {
+    const previousReplicas = topic.partitions.get(partitionId)?.replicas ?? []
+    topic.partitions.set(partitionId, partition)
+    if (previousReplicas === partition.replicas) return
+    this.#countReplicas(previousReplicas, -1)
+    this.#countReplicas(partition.replicas, 1)
+  }
+
+  #countReplicas(brokerIds: readonly number[], delta: number): void {
+    for (const brokerId of brokerIds) this.replicaCounts.set(brokerId, (this.replicaCounts.get(brokerId) ?? 0) + delta)
+  }
+
   #setConfig(record: ConfigRecord): void {
     const key = configResourceKey(record.resourceType, record.resourceName)
     const data = new Map(this.#configs.get(key) ?? [])
@@ -190,7 +204,8 @@ export class ControllerState {
   }
 
   #removeTopic(record: RemoveTopicRecord): void {
-    const { name, id } = this.#topic(record.topicId)
+    const { name, id, partitions } = this.#topic(record.topicId)
+    for (const { replicas } of partitions.values()) this.#countReplicas(replicas, -1)
     this.topics.delete(id)
     this.topicIds.delete(name)
     this.#configs.delete(configResourceKey(2, name))

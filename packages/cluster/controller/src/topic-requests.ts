@@ -27,11 +27,12 @@ import {
   type MetadataRecord,
 } from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
-import type { MutationAllowance, MutationQuota } from './mutation-quota.ts'
+import type { MutationQuota } from './mutation-quota.ts'
 import type { ControllerOptions } from './options.ts'
+import { ReplicaLimit } from './replica-limit.ts'
 import type { ControllerState } from './state.ts'
 import { CaseInsensitiveNames } from './topic-names.ts'
-import type { TopicControl } from './topics.ts'
+import type { CreatedTopic, TopicControl } from './topics.ts'
 
 /**
  * From version 6 on, DeleteTopics accepts topic ids. From version 3 on, it has a special error if deletion is disabled.
@@ -90,9 +91,15 @@ export class TopicRequests {
     const takenNames = this.#options.hasCaseInsensitiveDisk
       ? new CaseInsensitiveNames([METADATA_TOPIC, ...this.#state.topicIds.keys()])
       : null
-    const topics = candidates
-      .filter(mayCreate)
-      .map((topic) => this.#create(topic, describable, allowance, takenNames, records))
+    const replicaLimit = new ReplicaLimit(this.#state, this.#options.maxBrokerPartitions)
+    const admit = (name: string, created: CreatedTopic): void => {
+      takenNames?.checkAvailable(name)
+      replicaLimit.reserve(created.records)
+      allowance.take(created.partitions)
+      takenNames?.add(name)
+      records.push(...created.records)
+    }
+    const topics = candidates.filter(mayCreate).map((topic) => this.#create(topic, describable, admit))
     for (const name of duplicates) topics.push(refusedTopic(name, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
     if (!duplicates.has(METADATA_TOPIC) && request.topics.some(({ name }) => name === METADATA_TOPIC)) {
       const message = `Creation of internal topic ${METADATA_TOPIC} is prohibited.`
@@ -126,18 +133,13 @@ export class TopicRequests {
   #create(
     topic: CreateTopicsRequestCreatableTopic,
     describable: AllowedNames,
-    allowance: MutationAllowance,
-    takenNames: CaseInsensitiveNames | null,
-    records: MetadataRecord[],
+    admit: (name: string, created: CreatedTopic) => void,
   ): CreateTopicsResponseCreatableTopicResult {
     const { name } = topic
     return catchControllerError(
       () => {
         const created = this.#topics.create(topic)
-        takenNames?.checkAvailable(name)
-        allowance.take(created.partitions)
-        takenNames?.add(name)
-        records.push(...created.records)
+        admit(name, created)
         const result = createCreateTopicsResponseCreatableTopicResult({
           name,
           topicId: created.topicId,
@@ -246,6 +248,7 @@ export class TopicRequests {
       return { records, response: createCreatePartitionsResponse({ results }) }
     }
     const allowance = this.#quota.of(context, context.apiVersion >= PARTITIONS_QUOTA_ERROR_SINCE, nowMs)
+    const replicaLimit = new ReplicaLimit(this.#state, this.#options.maxBrokerPartitions)
     const results = candidates.map((topic) => {
       const { name } = topic
       if (!alterable.has(name)) return resultOf(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED, null)
@@ -253,6 +256,7 @@ export class TopicRequests {
       return catchControllerError(
         () => {
           const added = this.#topics.addPartitions(topic)
+          replicaLimit.reserve(added)
           allowance.take(topic.count - this.#state.topic(name)!.partitions.size)
           records.push(...added)
           return resultOf(name, ErrorCode.NONE, null)

@@ -96,7 +96,9 @@ export class AutoTopics {
   }
 
   #start(names: readonly string[], describe: (name: string) => NewTopic, cause: TriggeringCall): void {
-    const toCreate = names.filter((name) => !this.#inFlight.has(name)).slice(0, MAX_IN_FLIGHT - this.#inFlight.size)
+    // Clients that have used up the limit must not delay the broker's own topics.
+    const capacity = cause === null ? names.length : Math.max(0, MAX_IN_FLIGHT - this.#inFlight.size)
+    const toCreate = names.filter((name) => !this.#inFlight.has(name)).slice(0, capacity)
     if (toCreate.length === 0) return
     const work = Promise.resolve().then(() => this.#createInBatches(toCreate, describe, cause))
     for (const name of toCreate) this.#inFlight.set(name, work)

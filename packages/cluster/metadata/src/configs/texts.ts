@@ -215,6 +215,7 @@ offsets.topic.segment.bytes: The maximum size of a segment of the offsets topic,
 ottla.allow.remote.plaintext: Whether other machines may connect without authentication.
 ottla.console.search.bytes.per.second: The maximum number of bytes per second that all searches of the console read together, or "unlimited".
 ottla.durability: What an acknowledged record survives: "fsync" a power loss, "interval" most of one, "os" only the end of the process.
+ottla.max.broker.partitions: The number of replicas on a broker above which the controller refuses new topics and partitions.
 ottla.scrub.bytes.per.second: The bytes per second that a broker reads in the background to find damage. 0 switches this off.
 ottla.http.address: The address (host:port) of the HTTP server for metrics and health checks.
 principal.builder.class: The Java class that makes a user's name from the credentials of a connection.

@@ -1,5 +1,6 @@
 /** Parses the `ottla.*` keys of server.properties, chooses bind addresses, and rejects unsupported settings. */
 import { type IpNetwork, parseIpNetwork } from '@ottla/base'
+import { MAX_BROKER_PARTITIONS_KEY } from '@ottla/controller'
 import type { Durability } from '@ottla/log'
 import {
   type BrokerConfig,
@@ -28,6 +29,8 @@ export interface NodeSettings {
   readonly auditIntervalMs: number
   /** `ottla.disk.timeout.ms`: the disk is considered hung if a single call takes longer. */
   readonly diskTimeoutMs: number
+  /** `ottla.max.broker.partitions`: the number of replicas above which a broker gets no new partitions. */
+  readonly maxBrokerPartitions: number
   /** `ottla.scrub.bytes.per.second`: how fast the logs are read in the background to find damage. 0 means never. */
   readonly scrubBytesPerSecond: number
   /** `ottla.console.search.bytes.per.second`: the combined read rate of console searches, or `Infinity`. */
@@ -57,6 +60,7 @@ const OTTLA_KEYS: ReadonlySet<string> = new Set([
   IGNORE_STORED_SECURITY,
   TRUSTED_PROXIES_KEY,
   DISK_TIMEOUT_KEY,
+  MAX_BROKER_PARTITIONS_KEY,
   SCRUB_LIMIT_KEY,
   SEARCH_LIMIT_KEY,
   REMOTE_STORAGE,
@@ -88,6 +92,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     searchBytesPerSecond,
     trustedProxies: networksOf(TRUSTED_PROXIES_KEY, config.properties.get(TRUSTED_PROXIES_KEY)),
     diskTimeoutMs: diskTimeoutOf(config),
+    maxBrokerPartitions: maxBrokerPartitionsOf(config),
     scrubBytesPerSecond: scrubLimitOf(config),
   }
 }
@@ -100,6 +105,12 @@ export function networksOf(name: string, value = ''): IpNetwork[] {
     if (network !== null) return network
     throw ConfigError.invalid(name, value, 'write addresses or networks, such as 127.0.0.1,10.0.0.0/8')
   })
+}
+
+function maxBrokerPartitionsOf({ properties }: BrokerConfig): number {
+  const value = properties.get(MAX_BROKER_PARTITIONS_KEY)?.trim() ?? '30000'
+  if (/^[1-9]\d{0,9}$/.test(value)) return Number(value)
+  throw ConfigError.invalid(MAX_BROKER_PARTITIONS_KEY, value, 'expected a positive number of partitions')
 }
 
 function scrubLimitOf({ properties }: BrokerConfig): number {

@@ -5,6 +5,7 @@
 import { BrokerFailureDetector, type ControllerServices, ControllerTerms, controllerOptionsOf } from '@ottla/controller'
 import { ConfigResolver, ConfigResourceType } from '@ottla/metadata'
 import { readBootstrapRecords } from '@ottla/raft'
+import { nodeSettingsOf } from '../config/settings.ts'
 import type { NodeContext } from '../lifecycle/context.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
@@ -32,6 +33,7 @@ export async function openController(
       bootstrapRecords: bootstrap ?? formatRecords()!,
       cryptography: world.security?.cryptography,
       hasCaseInsensitiveDisk: logDirs.some((dir) => dir.isCaseInsensitive),
+      maxBrokerPartitions: nodeSettingsOf(config).maxBrokerPartitions,
       tokenHmac: tokenHmacOf(config, world),
     }),
     clock: world.clock,
