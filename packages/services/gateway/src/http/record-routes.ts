@@ -129,10 +129,11 @@ async function read(exchange: Exchange): Promise<Reply> {
             .offsets.list(location, from === 'latest' ? 'end' : 'start', { isolation: 'committed' })
         )[0]!.offset
       : integerParameter(query, 'offset', 0, [0, Number.MAX_SAFE_INTEGER])
+  const readOptions = { reserve, isCancelled: () => exchange.isDisconnected }
   const rendered: string[] = []
   for (let length = 0; ; ) {
     const offset = next
-    const found = await readAt(caller, location, offset, FETCH_BYTES, reserve)
+    const found = await readAt(caller, location, offset, FETCH_BYTES, readOptions)
     if (grant !== null && clock.now() >= grant.expiresAt) throw tokenExpiredError()
     next = found.next
     if (found.gap !== null) {
@@ -142,7 +143,7 @@ async function read(exchange: Exchange): Promise<Reply> {
     const heldBytes = Math.min(MAX_RECORD_BYTES, sizeOfRecords(found.records))
     exchange.memory.reserve(heldBytes)
     for (const record of found.records) {
-      if (rendered.length === limit || length > MAX_RESPONSE_CHARS) {
+      if (rendered.length === limit || length > MAX_RESPONSE_CHARS || exchange.isDisconnected) {
         next = record.offset
         break
       }

@@ -2,7 +2,7 @@
 import { type CpuQuota, Semaphore } from '@ottla/base'
 import type { TopicPartition } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
-import { readAt } from '../records/read.ts'
+import { type ReadOptions, readAt } from '../records/read.ts'
 import { Entry } from './entry.ts'
 
 const FETCH_BYTES = 512 * 1024
@@ -47,8 +47,11 @@ export class Backlog {
     caller: Caller,
     location: TopicPartition & { readonly offset: number },
     state: SnapshotRange | null,
+    options: ReadOptions,
   ): Promise<Chunk> {
-    return this.#retain(await (state === null ? readChunk(caller, location) : readSnapshot(caller, location, state)))
+    return this.#retain(
+      await (state === null ? readChunk(caller, location, options) : readSnapshot(caller, location, state, options)),
+    )
   }
 
   drop(chunk: Chunk): void {
@@ -67,8 +70,12 @@ export class Backlog {
   }
 }
 
-async function readChunk(caller: Caller, location: TopicPartition & { readonly offset: number }): Promise<Chunk> {
-  const { records, next, gap } = await readAt(caller, location, location.offset, FETCH_BYTES)
+async function readChunk(
+  caller: Caller,
+  location: TopicPartition & { readonly offset: number },
+  options: ReadOptions,
+): Promise<Chunk> {
+  const { records, next, gap } = await readAt(caller, location, location.offset, FETCH_BYTES, options)
   const entries = records.map((record) => new Entry(record))
   return { entries, next, gap, size: entries.reduce((sum, { size }) => sum + size, 0) }
 }
@@ -78,12 +85,13 @@ async function readSnapshot(
   caller: Caller,
   location: TopicPartition & { readonly offset: number },
   { until, needsTombstones }: SnapshotRange,
+  options: ReadOptions,
 ): Promise<Chunk> {
   const latest = new Map<string | number, Entry>()
   let next = location.offset
   let size = 0
   while (next < until && size < SNAPSHOT_CHUNK_BYTES) {
-    const chunk = await readChunk(caller, { ...location, offset: next })
+    const chunk = await readChunk(caller, { ...location, offset: next }, options)
     if (chunk.gap !== null && next === location.offset) return chunk
     if (chunk.gap !== null || chunk.next === next) break
     for (const entry of chunk.entries!) {

@@ -1,3 +1,4 @@
+import { BatchReader } from '@ottla/client/internal'
 import { startCluster } from '@ottla/host/test-support'
 import { Caller } from '@ottla/service-kit'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -23,4 +24,17 @@ it('bounds the memory of all feeds, even if each of them has received only one b
     for (const listener of listeners) listener.end()
     expect(retained).toBe(2)
   }
+})
+
+it('decodes nothing for a listener that disconnects during its fetch', async () => {
+  const { kafka } = await startCluster({ topics: ['a'] })
+  await kafka.producer().send('a', { value: 'x' })
+  const options = { topics: ['a'], from: 'earliest', cursor: null, key: 'string', value: 'string', keys: null } as const
+  const listener = await new FeedManager(30_000).listen(new Caller(null, kafka), options)
+  const start = vi.spyOn(BatchReader.prototype, 'start').mockImplementationOnce(() => listener.end())
+  const read = vi.spyOn(BatchReader.prototype, 'read')
+  onTestFinished(() => void vi.restoreAllMocks())
+  expect(await listener.next()).toBeNull()
+  expect(start).toHaveBeenCalled()
+  expect(read).not.toHaveBeenCalled()
 })

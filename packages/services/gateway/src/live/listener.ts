@@ -141,7 +141,9 @@ export class Listener implements Subscriber {
     const needsTombstones = offset !== topic.starts[partition]
     const state = this.#isInSnapshot ? { until: topic.snapshotEnds[partition]!, needsTombstones } : null
     const location = { topic: topic.name, partition, offset }
-    const chunk = await this.#backlog.read(this.caller, location, state)
+    const chunk = await this.#backlog.read(this.caller, location, state, {
+      isCancelled: () => this.#endReason !== null,
+    })
     this.#chunk = { chunk, topic, partition }
     if (this.#endReason !== null) this.#dropChunk()
     // A new leader's high watermark may still lag.

@@ -16,16 +16,23 @@ export interface ReadResult {
   readonly gap: string | null
 }
 
+export interface ReadOptions {
+  /** Is told the memory that the read retains, and may throw. */
+  readonly reserve?: (bytes: number) => void
+  /** If true once the read gets its CPU time, nothing is decoded, and the result is empty. */
+  readonly isCancelled?: () => boolean
+}
+
 /**
  * Returns committed records from `offset` on. It does not wait for new ones. Rejects with GatewayError 416 for an
- * offset after the end, or with a KafkaError. `reserve` is told the memory that the read retains, and may throw.
+ * offset after the end, or with a KafkaError.
  */
 export async function readAt(
   { kafka, cpu }: Caller,
   location: TopicPartition,
   offset: number,
   maxBytes: number,
-  reserve: (bytes: number) => void = () => {},
+  { reserve = () => {}, isCancelled }: ReadOptions = {},
 ): Promise<ReadResult> {
   const { topic, partition } = location
   const fetched = await fetchBatches(kafka.engine, location, offset, maxBytes, { isCommitted: true }).catch(
@@ -45,6 +52,7 @@ export async function readAt(
   reader.position = offset
   reader.start(fetched)
   const records = await cpu.run(() => {
+    if (isCancelled?.() === true) return []
     const views: ConsumerRecord[] = []
     reader.read(views, MAX_RECORDS)
     const detached = detach(views)
