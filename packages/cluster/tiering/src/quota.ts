@@ -1,5 +1,8 @@
-import { type Clock, WindowedRate } from '@ottla/base'
+import { type Clock, sleep, WindowedRate } from '@ottla/base'
 import { type ConfigSource, dynamicNumber } from './context.ts'
+
+/** A throttled upload checks its quota at least this often. */
+const QUOTA_CHECK_MS = 1000
 
 const CONFIG_KEYS = {
   copy: {
@@ -38,6 +41,15 @@ export class StoreQuota {
   get delayMs(): number {
     const perSecond = Math.min(this.#maxBytesPerSecond, dynamicNumber(this.#broker, this.#limitConfigKey))
     return this.#rate.delayMs(perSecond, this.#broker.clock.monotonic())
+  }
+
+  /** Waits until an upload may send these bytes. Rejects if it becomes needless in the meantime. */
+  async acquire(bytes: number, isNeeded: () => boolean): Promise<void> {
+    for (let waitMs = this.delayMs; waitMs > 0; waitMs = this.delayMs) {
+      if (!isNeeded()) throw new Error('the upload is not needed any more')
+      await sleep(this.#broker.clock, Math.min(Math.ceil(waitMs), QUOTA_CHECK_MS))
+    }
+    this.add(bytes)
   }
 
   add(bytes: number): void {

@@ -17,6 +17,7 @@ import { SegmentStore } from './store/segment-store.ts'
 import { DeletedTopics } from './write/deleted-topics.ts'
 import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
 import { JobQueue } from './write/job-queue.ts'
+import { repairSegment } from './write/repair.ts'
 import { retainedStart } from './write/retention.ts'
 import { segmentsToUpload, Uploads } from './write/uploads.ts'
 
@@ -156,7 +157,10 @@ export class Tiering {
     await log.deleteOldSegments()
     const remote = remoteLogOf(partition)
     const key = `${partition.topic}-${partition.index}`
-    if (remote.verifier.hasPending) this.#jobs.verification.add(key, () => remote.verifier.verifyNext())
+    if (remote.verifier.hasPending)
+      this.#jobs.verification.add(key, () =>
+        remote.verifier.verifyNext((segment) => repairSegment(this.#context, this.#quota, partition, segment)),
+      )
     if (remote.isRecheckDue) this.#jobs.verification.add(`${key} (unreadable)`, () => remote.recheckLost())
   }
 

@@ -25,19 +25,42 @@ it('a follower keeps the segments that its leader has uploaded to a store that i
   expect(await t.read()).toEqual(written)
 })
 
-it.for(['.log', '.indexes', '.rsm-manifest'])('a segment stays local until its lost %s is restored', async (suffix) => {
+async function uploadedButStillLocal() {
   const t = await TieredCluster.start({ configs: { 'local.retention.ms': '20000' } })
-  await t.write(3)
+  const written = await t.write(3)
   await t.cluster.until(() => t.keys('.rsm-manifest').length >= 2)
+  return { t, written }
+}
+
+it.for([
+  ['missing', '.log'],
+  ['missing', '.indexes'],
+  ['missing', '.rsm-manifest'],
+  ['truncated', '.log'],
+  ['garbled', '.indexes'],
+] as const)('a %s %s is uploaded again, and the segment stays local until then', async ([damage, suffix]) => {
+  const { t, written } = await uploadedButStillLocal()
   const key = t.keys(suffix)[1]!
   const object = t.bucket.objects.get(key)!
-  t.bucket.objects.delete(key)
+  if (damage === 'missing') t.bucket.objects.delete(key)
+  else t.bucket.objects.set(key, damage === 'truncated' ? object.subarray(0, -1) : Buffer.alloc(object.length, 1))
+  t.bucket.fault = (operation) => (operation === 'put' ? 'fail' : undefined)
   await t.pass(30_000)
   expect(t.log().localStartOffset).toBe(3)
   expect(await problemsOf(t)).toHaveLength(1)
-  t.bucket.objects.set(key, object)
+  t.bucket.heal()
   await t.allRemote()
+  expect(t.bucket.objects.get(key)).toEqual(object)
+  expect(await t.read()).toEqual(written)
   expect(await problemsOf(t)).toEqual([])
+})
+
+it('nothing is uploaded again to a store that lacks the other segments too', async () => {
+  const { t } = await uploadedButStillLocal()
+  t.bucket.objects.clear()
+  await t.pass(60_000)
+  expect([t.log().localStartOffset, t.bucket.objects.size]).toEqual([0, 0])
+  expect(await problemsOf(t)).toHaveLength(1)
 })
 
 it('a flipped bit in a transaction index fails the read and the health check until it is repaired', async () => {

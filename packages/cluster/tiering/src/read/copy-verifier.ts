@@ -2,7 +2,10 @@ import type { Uuid } from '@ottla/base'
 import type { PartitionLog } from '@ottla/log'
 import { uploadedSegments } from '../metadata/lineage.ts'
 import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segments.ts'
-import type { SegmentStore } from '../store/segment-store.ts'
+import { isLostObject, type SegmentStore } from '../store/segment-store.ts'
+
+/** Uploads a segment again. Resolves to false if this broker must not. */
+type Repair = (segment: RemoteSegment) => Promise<boolean>
 
 /**
  * Lets a replica delete a local segment only after this broker has read its remote copy. The metadata says only that
@@ -18,6 +21,8 @@ export class CopyVerifier {
   #verified = new Set<Uuid>()
   #pending: RemoteSegment | null = null
   #problem: string | null = null
+  /** A store that loses every copy must not cause endless uploads. */
+  #lastRepaired: Uuid | null = null
 
   constructor(store: SegmentStore, log: PartitionLog, segments: PartitionSegments) {
     this.#store = store
@@ -52,11 +57,11 @@ export class CopyVerifier {
   }
 
   /** Verifies one segment, and applies local retention. Resolves to true if another segment is waiting. */
-  async verifyNext(): Promise<boolean> {
+  async verifyNext(repair: Repair): Promise<boolean> {
     const segment = this.#pending
     if (segment === null) return false
     try {
-      await this.#store.verify(segment)
+      await this.#verify(segment, repair)
     } catch (cause) {
       this.#problem = `the copy of segment ${segment.startOffset} cannot be read from ${this.#store.url}: ${(cause as Error).message}. Check that all brokers share this store`
       throw new Error(this.#problem, { cause })
@@ -66,5 +71,15 @@ export class CopyVerifier {
     this.#verified.add(segment.id)
     await this.#log.deleteOldSegments()
     return this.hasPending
+  }
+
+  async #verify(segment: RemoteSegment, repair: Repair): Promise<void> {
+    try {
+      await this.#store.verify(segment)
+    } catch (error) {
+      if (!isLostObject(error) || this.#lastRepaired === segment.id || !(await repair(segment))) throw error
+      this.#lastRepaired = segment.id
+      await this.#store.verify(segment)
+    }
   }
 }

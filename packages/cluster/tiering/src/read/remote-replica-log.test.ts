@@ -42,7 +42,7 @@ async function setUp(append: (log: PartitionLog) => void = () => {}) {
 async function applyLocalRetention(log: PartitionLog): Promise<void> {
   const { verifier } = log.remote as RemoteReplicaLog
   await log.deleteOldSegments()
-  while (verifier.hasPending) await verifier.verifyNext()
+  while (verifier.hasPending) await verifier.verifyNext(async () => false)
 }
 
 it('keeps local segments until the remote log metadata is loaded', async () => {

@@ -1,5 +1,5 @@
 /** The remote part of one replica's log. */
-import { type Logger, ObjectStoreError } from '@ottla/base'
+import type { Logger } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
 import {
   type AbortedTransaction,
@@ -16,7 +16,7 @@ import { batchMagic, batchSizeInBytes, ErrorCode, isTransactional } from '@ottla
 import type { TieringBroker, TieringContext } from '../context.ts'
 import { remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/lineage.ts'
 import { type PartitionSegments, type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
-import { BadObjectError } from '../store/layout.ts'
+import { isLostObject } from '../store/segment-store.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
 import { CopyVerifier } from './copy-verifier.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
@@ -255,9 +255,7 @@ export class RemoteReplicaLog implements RemoteLog {
   /** Clients retry KAFKA_STORAGE_ERROR, and report CORRUPT_MESSAGE to the application. */
   #reportFailure(error: unknown): RemoteLogError {
     const { broker, logger, metrics } = this.#context
-    const isLost =
-      error instanceof BadObjectError ||
-      (error instanceof ObjectStoreError && ['missing', 'short'].includes(error.code))
+    const isLost = isLostObject(error)
     const code = isLost ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.KAFKA_STORAGE_ERROR
     const failure =
       error instanceof RemoteLogError ? error : new RemoteLogError(code, (error as Error).message, { cause: error })

@@ -17,6 +17,13 @@ import {
   verifyIndex,
 } from './layout.ts'
 
+/** True if the store has responded, but the object is missing or unusable. */
+export function isLostObject(error: unknown): boolean {
+  return (
+    error instanceof BadObjectError || (error instanceof ObjectStoreError && ['missing', 'short'].includes(error.code))
+  )
+}
+
 export class SegmentStore {
   readonly #store: ObjectStore
   readonly #settings: TieringSettings

@@ -1,13 +1,10 @@
 /** The uploads of a partition in one leader epoch. The oldest segment goes first. */
-import { randomUuid, sleep } from '@ottla/base'
+import { randomUuid } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
 import type { LocalSegment, SegmentFiles } from '@ottla/log'
 import type { TieringContext } from '../context.ts'
 import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 import type { StoreQuota } from '../quota.ts'
-
-/** A throttled upload checks its quota at least this often. */
-const QUOTA_CHECK_MS = 1000
 
 /** The finished local segments that have not been uploaded yet. */
 export function segmentsToUpload({ log }: Partition): LocalSegment[] {
@@ -99,7 +96,7 @@ export class Uploads {
     this.#unfinished = segment
     if (!isRetry) await topic.write([segment], SegmentState.COPY_STARTED)
     const read: SegmentFiles['log']['read'] = async (range) => {
-      await this.#throttle(range.length)
+      await this.#quota.acquire(range.length, () => this.#isAllowed())
       return await files.log.read(range)
     }
     await store.put(segment, { ...files, log: { size: local.size, read } })
@@ -112,14 +109,6 @@ export class Uploads {
     // From here on the segment may count as complete, so its objects must not be written again.
     this.#unfinished = null
     await topic.write([segment], SegmentState.COPY_FINISHED)
-  }
-
-  async #throttle(bytes: number): Promise<void> {
-    for (let waitMs = this.#quota.delayMs; waitMs > 0; waitMs = this.#quota.delayMs) {
-      if (!this.#isAllowed()) throw new Error('the upload is not needed any more')
-      await sleep(this.#context.broker.clock, Math.min(Math.ceil(waitMs), QUOTA_CHECK_MS))
-    }
-    this.#quota.add(bytes)
   }
 
   #describe({ baseOffset, nextOffset, size }: LocalSegment, files: SegmentFiles): RemoteSegment {
