@@ -86,6 +86,15 @@ test('a restored cluster lacks records that the servers have', async () => {
   await expectRounds(restored, ['a', 'b'], ['c'])
 })
 
+test('a deleted topic is restored while the sinks run', async () => {
+  const site = await runningSite('undeleted', ['a', 'b'])
+  const store = await site.backUp()
+  await site.kafka.admin().topics.delete('undeleted')
+  await expect(site.restoreTopic(store)).rejects.toThrow('is in use, so its offsets were not restored')
+  await site.produce('c')
+  await expectRounds(site, ['a', 'b', 'c'])
+})
+
 test('a second cluster runs the same connectors', async () => {
   await runningSite('regions', ['a', 'b'])
   const second = await siteWith('regions', ['c'])

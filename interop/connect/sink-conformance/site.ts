@@ -90,10 +90,19 @@ export class Site {
     this.#worker = null
   }
 
-  /** Backs this cluster up, and restores it into a new one. */
-  async restoredCopy(): Promise<Site> {
+  async backUp(): Promise<string> {
     const store = join(this.#dir, 'backup')
     await runOttla(['backup', 'create', store, '-b', this.#bootstrap])
+    return store
+  }
+
+  async restoreTopic(store: string): Promise<void> {
+    await runOttla(['backup', 'restore', store, '--topic', this.#topic, '-b', this.#bootstrap])
+  }
+
+  /** Backs this cluster up, and restores it into a new one. */
+  async restoredCopy(): Promise<Site> {
+    const store = await this.backUp()
     const copy = await Site.start(this.#topic, this.#sinks)
     await runOttla(['backup', 'restore', store, '-b', copy.#bootstrap])
     return copy

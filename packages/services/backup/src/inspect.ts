@@ -8,7 +8,7 @@ import { BackupError, type Chunk, type Run } from './format.ts'
 import { chunksOf, consolidate, describeUnavailable } from './history.ts'
 import { keyringWarnings } from './keys/keyring.ts'
 import { readKeyring } from './keys/storage.ts'
-import { CONCURRENCY, startStep, sum, type TransferOptions } from './work.ts'
+import { CONCURRENCY, type Observer, startStep, sum, type TransferOptions } from './work.ts'
 
 export interface RunSummary {
   readonly run: number
@@ -66,19 +66,29 @@ export async function verifyBackup(
       `${archive.url}/keys has an older generation of the keyring, which may hold erased keys. The next run deletes it`,
     )
   }
+  await verifyChunks(archive, runs, options, recordProblem)
+  // Chunks that a concurrent prune has deleted are not damage.
+  if (problems.length > 0 && (await archive.firstNumber()) > runs[0]!.number)
+    return await verifyBackup(store, clock, options)
+  return { runs: runs.map(summarizeRun), problems: problems.sort() }
+}
+
+/** Reads the records of the runs, and checks their checksums. Stops if `onError` throws. */
+export async function verifyChunks(
+  archive: Archive,
+  runs: readonly Run[],
+  observer: Observer,
+  onError: (error: unknown) => void,
+): Promise<void> {
   const chunks = runs.flatMap(chunksOf)
-  const advance = startStep(options, 'bytes', sum(chunks.map(({ size }) => size)))
+  const advance = startStep(observer, 'bytes', sum(chunks.map(({ size }) => size)))
   const check = async (chunk: Chunk): Promise<void> => {
     for (const batch of await archive.chunk(chunk)) {
       if (!isCrcValid(batch, 0, batch.length)) throw archive.damaged(chunk.key, 'a batch has a wrong checksum')
     }
   }
   await forEachConcurrently(chunks, CONCURRENCY, async (chunk) => {
-    await check(chunk).catch(recordProblem)
+    await check(chunk).catch(onError)
     advance(chunk.size)
   })
-  // Chunks that a concurrent prune has deleted are not damage.
-  if (problems.length > 0 && (await archive.firstNumber()) > runs[0]!.number)
-    return await verifyBackup(store, clock, options)
-  return { runs: runs.map(summarizeRun), problems: problems.sort() }
 }

@@ -9,14 +9,17 @@ import { type Clock, forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { Archive } from './archive.ts'
 import { BackupError, type Run } from './format.ts'
 import { chunksOf, consolidate } from './history.ts'
-import { CONCURRENCY, type Observer, startStep, sum } from './work.ts'
+import { verifyChunks } from './inspect.ts'
+import { CONCURRENCY, startStep, sum, type TransferOptions } from './work.ts'
 
 /** At least one rule is required. A run is retained if either rule retains it. */
-export interface PruneOptions extends Observer {
+export interface PruneOptions extends TransferOptions {
   /** The number of most recent runs to retain. */
   readonly keepLast?: number | undefined
   /** Keeps this period restorable. It ends at the last run, so that a backup does not expire when runs stop. */
   readonly keepWithinMs?: number | undefined
+  /** Reads the retained records before deleting anything. With false, only their sizes are checked. Default true. */
+  readonly verify?: boolean
   /** Called before any change, unless there is nothing to delete. Resolve to false for a dry run. */
   readonly confirm?: (plan: PrunePlan) => Promise<boolean>
 }
@@ -34,7 +37,7 @@ export interface PrunePlan {
 
 /** Rejects with a BackupError or an ObjectStoreError, and can then be repeated. Never removes encryption keys. */
 export async function pruneBackup(store: ObjectStore, clock: Clock, options: PruneOptions): Promise<PrunePlan> {
-  const archive = new Archive(store, clock)
+  const archive = new Archive(store, clock, options.bytesPerSecond)
   const runs = await archive.runs()
   const expiredCount = countExpired(runs, options)
   const oldest = expiredCount === 0 ? runs[0]! : consolidate(runs.slice(0, expiredCount + 1))
@@ -50,6 +53,13 @@ export async function pruneBackup(store: ObjectStore, clock: Clock, options: Pru
     expiredTopics: [...new Set(expiredTopics.map(({ name }) => name))],
   }
   if (garbage.size === 0 || (await options.confirm?.(plan)) === false) return plan
+  if (options.verify !== false) {
+    await verifyChunks(archive, retained, options, (cause) => {
+      throw cause instanceof BackupError
+        ? new BackupError(`nothing was pruned, because ${cause.message}`, { cause })
+        : cause
+    })
+  }
   if (expiredCount > 0) await archive.writeCheckpoint(oldest)
   const advance = startStep(options, 'objects', garbage.size)
   await forEachConcurrently(garbage.keys(), CONCURRENCY, async (key) => {

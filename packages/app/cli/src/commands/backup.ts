@@ -105,6 +105,8 @@ export function backup(command: Command): void {
   withUrl('prune', 'deletes old runs, and the records that only they need')
     .option('--keep-last <n>', 'retains this many of the most recent runs', Number)
     .option('--keep-within <duration>', 'keeps this period before the last run restorable, such as 30d')
+    .option('--no-verify', 'checks only the sizes of the retained objects, instead of reading them')
+    .option(...THROTTLE)
     .option('--dry-run', 'only show what would happen')
     .option('-y, --yes', 'do not ask')
     .action(prune)
@@ -186,7 +188,10 @@ async function verify(url: string, { throttle }: { throttle?: number }): Promise
   note(`${verdict}: ${pluralize(runs.length, 'run')}, up to ${iso(last.atMs)}.`)
 }
 
-async function prune(url: string, options: ConfirmOptions & { keepLast?: number; keepWithin?: string }): Promise<void> {
+async function prune(
+  url: string,
+  options: ConfirmOptions & { keepLast?: number; keepWithin?: string; verify: boolean; throttle?: number },
+): Promise<void> {
   const { keepLast, keepWithin, dryRun = false } = options
   const keepWithinMs = keepWithin === undefined ? undefined : withUsageErrors(() => parseDuration(keepWithin))
   const confirm = ({ runs, objects, bytes, earliestMs, expiredTopics }: PrunePlan): Promise<boolean> => {
@@ -198,7 +203,14 @@ async function prune(url: string, options: ConfirmOptions & { keepLast?: number;
     return confirmChange('Earlier times can no longer be restored', options)
   }
   const { runs, objects } = await withStore(url, !dryRun, (store, observer) =>
-    pruneBackup(store, nodeWorld({}).clock, { keepLast, keepWithinMs, confirm, ...observer }),
+    pruneBackup(store, nodeWorld({}).clock, {
+      keepLast,
+      keepWithinMs,
+      verify: options.verify,
+      bytesPerSecond: options.throttle,
+      confirm,
+      ...observer,
+    }),
   )
   if (objects === 0) note('Nothing to prune.')
   else if (!dryRun) note(`Pruned ${pluralize(runs, 'run')}.`)

@@ -5,10 +5,11 @@ import { type Kafka, KafkaError } from '@ottla/client'
 import { committedOffsets, fetchBatches } from '@ottla/client/internal'
 import { reportBackup } from '@ottla/platform'
 import { Archive, hasCode } from '../archive.ts'
-import { BackupError, type Run, type SavedGroup, zeroPad } from '../format.ts'
+import { BackupError, type Keyring, type Run, type SavedGroup, zeroPad } from '../format.ts'
 import { chunksOf } from '../history.ts'
 import { type RunSummary, summarizeRun } from '../inspect.ts'
 import { backUpKeys } from '../keys/operations.ts'
+import { type ExpectedKeyring, updateKeyring } from '../keys/storage.ts'
 import { readClusterKeys } from '../keys/topics.ts'
 import { Report } from '../report.ts'
 import { isClusterRestore } from '../restore/marks.ts'
@@ -36,7 +37,7 @@ export interface CreateOptions extends TransferOptions {
  * everything is still committed, and names what it lacks in `problems`.
  */
 export async function createBackup(kafka: Kafka, store: ObjectStore, options: CreateOptions = {}): Promise<RunSummary> {
-  const { clock, cryptography, random } = kafka.engine.world
+  const { clock, random } = kafka.engine.world
   const archive = new Archive(store, clock, options.bytesPerSecond)
   const excluded = new Pattern(options.exclude ?? '')
   const { clusterId } = await kafka.admin().cluster.describe()
@@ -68,16 +69,13 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     warn('the backup has no topic. The cluster has none, or this user may not see them')
   }
   // Keys are copied after the records, so that every copied record can be decrypted.
-  const keys = await backUpKeys(archive, previous ?? { clusterId, keys: 0 }, () => readClusterKeys(kafka), cryptography)
-  for (const warning of keys.warnings) warn(warning)
-  for (const name of keys.keyring.hiddenTopics)
-    report.problems.add(`topic ${name} could not be checked for encryption keys`)
+  const keys = await copyKeys(kafka, archive, previous ?? { clusterId, keys: 0 }, report)
   const run: Run = {
     number,
     attempt,
     previous: previous?.attempt ?? null,
     clusterId,
-    keys: keys.keyring.generation,
+    keys: keys.generation,
     ...records,
     acls,
     settings,
@@ -95,14 +93,42 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     const copied = run.topics.filter(({ partitions }) =>
       partitions.every(({ unavailable }) => unavailable === undefined),
     )
-    await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...copied, ...keys.keyring.topics]).catch(
-      (error: Error) =>
-        options.onWarning?.(
-          `the run is stored, but the cluster cannot show its age: ${error.message}. --no-note skips this step`,
-        ),
+    await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...copied, ...keys.topics]).catch((error: Error) =>
+      options.onWarning?.(
+        `the run is stored, but the cluster cannot show its age: ${error.message}. --no-note skips this step`,
+      ),
     )
   }
   return summarizeRun(run)
+}
+
+/** Resolves to the run's generation of the keyring, and the key topics that were read. */
+async function copyKeys(
+  kafka: Kafka,
+  archive: Archive,
+  previous: ExpectedKeyring,
+  report: Report,
+): Promise<Pick<Keyring, 'generation' | 'topics'>> {
+  const { cryptography } = kafka.engine.world
+  try {
+    const { keyring, warnings } = await backUpKeys(archive, previous, () => readClusterKeys(kafka), cryptography)
+    for (const warning of warnings) report.warn(warning)
+    for (const name of keyring.hiddenTopics)
+      report.problems.add(`topic ${name} could not be checked for encryption keys`)
+    return keyring
+  } catch (error) {
+    if (!isUnavailable(error)) throw error
+    report.problems.add(
+      `the encryption keys could not be read (${error.code}). Fields that use new keys cannot be decrypted unless a later run has copied them`,
+    )
+    if (previous.keys > 0) return { generation: previous.keys, topics: [] }
+    // Every run refers to a stored keyring.
+    const first = await updateKeyring(archive, previous, (keyring) => ({
+      ...keyring,
+      generation: keyring.generation + 1,
+    }))
+    return { generation: first.generation, topics: [] }
+  }
 }
 
 /** Rejects during the restore of a whole cluster. */

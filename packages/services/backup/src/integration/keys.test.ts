@@ -123,3 +123,25 @@ it('a run does not cover up a missing keyring', async () => {
   site.bucket.objects.delete('keys/0000000001')
   await expect(site.backUp()).rejects.toThrow('keys/0000000001 is missing')
 })
+
+it.for([0, 1])('stores an incomplete run while a key topic has no leader, after %i runs', async (earlierRuns) => {
+  const site = await Site.start(3)
+  const { cluster } = site.source
+  const name = '_dek_registry_keys'
+  await site.run(site.kafka.admin().topics.create({ name, assignments: [[12]] }))
+  await site.write(name, ['old=1'])
+  if (earlierRuns > 0) await site.backUp()
+  await site.write(name, ['new=2'])
+  await site.write('orders', ['a'])
+  cluster.kill(12)
+  await site.pass(15_000)
+  const { atMs, problems } = await site.backUp()
+  expect(problems).toEqual([expect.stringContaining('encryption keys could not be read')])
+  const { kafka } = await site.newCluster()
+  expect((await site.restore(kafka)).problems).toHaveLength(1)
+  expect(await site.read(kafka, 'orders')).toEqual(['0:a'])
+  if (earlierRuns > 0) expect(await site.read(kafka, name)).toEqual(['0:old=1'])
+  await site.run(cluster.start(12))
+  expect((await site.backUp()).problems).toEqual([])
+  expect(await site.read(await site.restored({ atMs }), name)).toEqual(['0:old=1', '1:new=2'])
+})

@@ -99,3 +99,12 @@ it.for(['runs/', 'records/'])('does not make a verification fail that is reading
   })
   expect(await site.run(verifyBackup(store, clock))).toMatchObject({ runs: [{ run: 3 }], problems: [] })
 })
+
+it('deletes nothing if a retained object has a flipped bit, unless verification is turned off', async () => {
+  const { site, prune } = await setUp()
+  site.bucket.objects.get(site.keys('records/').at(-1)!)![30]! ^= 1
+  const keys = site.keys('')
+  await expect(prune({ keepLast: 1 })).rejects.toThrow('nothing was pruned')
+  expect(site.keys('')).toEqual(keys)
+  expect(await prune({ keepLast: 1, verify: false })).toMatchObject({ runs: 2 })
+})
