@@ -48,6 +48,8 @@ export interface Problem {
     | 'behind'
     | 'stopped'
     | 'failed-records'
+    | 'damage'
+    | 'tiering'
     | 'uploads'
     | 'mirror-failed'
     | 'mirror-waiting'

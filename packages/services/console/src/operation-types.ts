@@ -71,6 +71,8 @@ export type AlertKind =
   | 'behind'
   | 'stopped'
   | 'failed-records'
+  | 'damage'
+  | 'tiering'
   | 'uploads'
   | 'mirror-failed'
   | 'mirror-waiting'

@@ -65,12 +65,14 @@ function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode 
       </h1>
     )
   }
-  if (topics === 0 && problems.every(({ isBad }) => !isBad))
+  // As in `ottla cluster health`, an under-replicated partition counts although clients can still use it.
+  const isHealthy = !problems.some(({ isBad, kind }) => isBad || kind === 'replicas')
+  if (topics === 0 && isHealthy)
     return <h1 class="sentence">{plural(brokers, 'broker')} ready for your first topic.</h1>
-  const isInSync = !problems.some(({ kind }) => kind === 'replicas' || kind === 'offline' || kind === 'broker')
+  const isInSync = !problems.some(({ kind }) => ['replicas', 'offline', 'broker', 'damage'].includes(kind))
   return (
     <h1 class="sentence">
-      {problems.some(({ isBad }) => isBad) ? 'Not healthy.' : 'Healthy.'} {plural(brokers, 'broker')},{' '}
+      {isHealthy ? 'Healthy.' : 'Not healthy.'} {plural(brokers, 'broker')},{' '}
       <a href="/topics">{plural(topics, 'topic')}</a>
       {isInSync ? ', every replica in sync.' : '.'}
       <br />

@@ -15,6 +15,8 @@ export const KINDS: Readonly<
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],
   'failed-records': ['Failed records', 'Review records', '/topics/'],
+  damage: ['Damaged replica', 'Open topic', '/topics/'],
+  tiering: ['Tiering fails', 'Open topic', '/topics/'],
   uploads: ['Uploads fail', 'Open topic', '/topics/'],
   'mirror-failed': ['Mirror failed', 'Open mirror', '/mirrors#'],
   'mirror-waiting': ['Mirror waits', 'Open mirror', '/mirrors#'],

@@ -162,6 +162,12 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "failed-records"
           },
           {
+            "const": "damage"
+          },
+          {
+            "const": "tiering"
+          },
+          {
             "const": "uploads"
           },
           {
@@ -3853,6 +3859,12 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "failed-records"
+      },
+      {
+        "const": "damage"
+      },
+      {
+        "const": "tiering"
       },
       {
         "const": "uploads"

@@ -30,6 +30,8 @@ const SUBJECT_PREFIXES: Readonly<Record<ClusterProblem['kind'], string>> = {
   offline: 'Topic ',
   replicas: 'Topic ',
   'failed-records': 'Topic ',
+  damage: 'Topic ',
+  tiering: 'Topic ',
   uploads: 'Topic ',
   behind: 'Group ',
   stopped: 'Group ',

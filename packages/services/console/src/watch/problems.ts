@@ -25,6 +25,8 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old. Streams and Connect get more time`,
   stopped: 'A group has lost its last member and has unread records',
   'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
+  damage: 'A broker has found damage in a replica',
+  tiering: 'A broker cannot upload, verify or read a segment in the object store',
   uploads: `The upload of a segment to the object store has not succeeded for ${STALLED_UPLOAD_MS / 60_000} minutes`,
   'mirror-failed': 'A partition of a mirror has failed',
   'mirror-waiting': 'A partition of a mirror waits, or the mirror cannot copy something that it should',
@@ -40,6 +42,8 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
     ...directoryProblems(snapshot.storage.directories).map((problem) => nodeProblem('directory', problem)),
     ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, snapshot)).filter((one) => one !== null),
+    ...replicaProblems(snapshot, 'damage', 'damage'),
+    ...replicaProblems(snapshot, 'tiering', 'tieringProblem'),
     ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
     ...Array.from(snapshot.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
     ...[...snapshot.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, snapshot) ?? []),
@@ -55,6 +59,29 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
 
 function nodeProblem(kind: 'controller' | 'directory', { subject, details }: HealthProblem): ClusterProblem {
   return { kind, isBad: true, subject, text: `${details.replaceAll('`', '')}.`, since: null }
+}
+
+/** One problem per topic, because an outage of the object store affects all its partitions. */
+function replicaProblems(
+  { storage, topics }: ClusterSnapshot,
+  kind: 'damage' | 'tiering',
+  field: 'damage' | 'tieringProblem',
+): ClusterProblem[] {
+  const affected = storage.directories.flatMap(({ brokerId, replicas }) =>
+    replicas
+      .filter((replica) => replica[field] !== undefined && topics.has(replica.topic))
+      .map((replica) => ({ ...replica, brokerId })),
+  )
+  return Array.from(
+    Map.groupBy(affected, ({ topic }) => topic),
+    ([subject, replicas]) => {
+      const { partition, brokerId, [field]: reason } = replicas[0]!
+      const symptom = kind === 'damage' ? 'is damaged' : 'has a tiered storage failure'
+      const extent = replicas.length > 1 ? ` ${replicas.length} replicas are affected.` : ''
+      const text = `${symptom} in partition ${partition} on broker ${brokerId}: ${reason}.${extent}`
+      return { kind, isBad: true, subject, text, since: null }
+    },
+  )
 }
 
 function deadBroker(id: number): ClusterProblem {
