@@ -1,8 +1,12 @@
 /** Services keep running while a failback truncates their state topics. */
-import { Kafka } from '@ottla/client'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka, type MirrorSettings } from '@ottla/client'
 import { beginReverse, planReverse } from '@ottla/client/internal'
+import { startSql } from '@ottla/host/services'
 import { expect, it, onTestFinished } from 'vitest'
-import { type StartKafkaOptions, startKafka } from './index.ts'
+import { type RunningKafka, type StartKafkaOptions, startKafka } from './index.ts'
 
 const WAIT = { timeout: 20_000, interval: 100 }
 
@@ -18,18 +22,21 @@ async function startPair(oldOptions: StartKafkaOptions, nextOptions: StartKafkaO
     await Promise.all([a.close(), b.close()])
     await Promise.all([old.stop(), next.stop()])
   })
-  const failOver = async (): Promise<void> => {
+  const failOver = async (
+    settings: Partial<MirrorSettings> = { exclude: '' },
+    how: 'failover' | 'promote' = 'failover',
+  ): Promise<void> => {
     const { mirrors } = b.admin()
-    await mirrors.create('dr', { from: old.bootstrapServers, topics: '.*', exclude: '' })
+    await mirrors.create('dr', { from: old.bootstrapServers, topics: '.*', ...settings })
     await expect.poll(async () => (await mirrors.describe('dr')).leftBehind, WAIT).not.toEqual([])
     await expect.poll(() => mirrors.describe('dr'), WAIT).toMatchObject({ lag: 0, problems: [] })
-    await mirrors.failover('dr')
+    await mirrors[how]('dr')
   }
   const failBack = async (): Promise<void> => {
     await beginReverse(a, 'dr', await planReverse(b, a, 'dr'), { from: next.bootstrapServers })
     await a.admin().mirrors.promote('dr')
   }
-  return { old, next, a, failOver, failBack }
+  return { old, next, a, b, failOver, failBack }
 }
 
 it('the registry and the brokers reload schemas and keys, and no schema id is reused', async () => {
@@ -83,4 +90,91 @@ it('a Connect worker reloads its connectors and their offsets', async () => {
   await create('later')
   expect(await call(url)).toEqual(['kept', 'later'])
   expect(await call(`${url}/kept/offsets`)).toEqual(offsetsAt(1))
+})
+
+const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
+const EVENTS = [{ name: 'events', partitions: 3 }]
+
+async function sendToEachKey(kafka: Kafka, n: number): Promise<void> {
+  await kafka.producer().sendBatch(
+    'events',
+    KEYS.map((key) => ({ key, value: JSON.stringify({ n }) })),
+  )
+}
+
+async function createTotals(url: string): Promise<void> {
+  const ksql = `CREATE STREAM events (id STRING KEY, n INT) WITH (kafka_topic='events', value_format='JSON');
+    CREATE TABLE totals AS SELECT id, SUM(n) AS total FROM events GROUP BY id;`
+  const streamsProperties = { 'auto.offset.reset': 'earliest' }
+  expect(await call(`${url}/ksql`, { ksql, streamsProperties })).toHaveLength(2)
+}
+
+async function expectTotals(url: string, total: number): Promise<void> {
+  const totals = async () => {
+    const rows = await call<{ row?: { columns: number[] } }[]>(`${url}/query`, { ksql: 'SELECT total FROM totals;' })
+    return Array.isArray(rows) ? rows.flatMap(({ row }) => row?.columns ?? []) : rows
+  }
+  await expect.poll(totals, WAIT).toEqual(KEYS.map(() => total))
+}
+
+it('a query that keeps running in the old source counts each record once', { timeout: 120_000 }, async () => {
+  const { old, next, a, b, failOver, failBack } = await startPair({ sql: true, topics: EVENTS }, { sql: true })
+  await createTotals(old.sqlUrl)
+  await sendToEachKey(a, 1)
+  await expectTotals(old.sqlUrl, 1)
+  await failOver({ groups: '.*' }, 'promote')
+  await createTotals(next.sqlUrl)
+  await sendToEachKey(b, 100)
+  await expectTotals(next.sqlUrl, 101)
+  await failBack()
+  await sendToEachKey(a, 1000)
+  await expectTotals(old.sqlUrl, 1101)
+})
+
+async function openSqlServer({ brokers, registryUrl }: RunningKafka) {
+  const server = await startSql({ host: '127.0.0.1', port: 0, cluster: { brokers }, registry: registryUrl })
+  onTestFinished(() => server.close())
+  await server.open()
+  return server
+}
+
+it('a query and a sink that have read removed records must stop, and then skip nothing', {
+  timeout: 120_000,
+}, async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-failback-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const { old, a, b, failOver, failBack } = await startPair({ registry: true, connect: true, topics: EVENTS })
+  let server = await openSqlServer(old)
+  await createTotals(server.url)
+  const file = join(dir, 'events.txt')
+  const converter = 'org.apache.kafka.connect.storage.StringConverter'
+  const config = {
+    'connector.class': 'FileStreamSink',
+    file,
+    topics: 'events',
+    'key.converter': converter,
+    'value.converter': converter,
+  }
+  await call(`${old.connectUrl}/connectors`, { name: 'archive', config })
+  const expectProcessed = async (n: number, total: number): Promise<void> => {
+    await expectTotals(server.url, total)
+    const lines = () => readFileSync(file, 'utf8').split('\n')
+    await expect.poll(() => lines().filter((line) => line === JSON.stringify({ n })), WAIT).toHaveLength(KEYS.length)
+  }
+  await sendToEachKey(a, 1)
+  await expectProcessed(1, 1)
+  await failOver({ groups: '.*' }, 'promote')
+  await sendToEachKey(b, 100)
+  await sendToEachKey(a, 10)
+  await expectProcessed(10, 11)
+  await expect(failBack()).rejects.toThrow(/connect-archive.*sql-|sql-.*connect-archive/)
+
+  await server.close()
+  await fetch(`${old.connectUrl}/connectors/archive/stop`, { method: 'PUT' })
+  const activeGroups = async () => (await planReverse(b, a, 'dr')).groups.filter(({ hasMembers }) => hasMembers)
+  await expect.poll(activeGroups, WAIT).toEqual([])
+  await failBack()
+  server = await openSqlServer(old)
+  await fetch(`${old.connectUrl}/connectors/archive/resume`, { method: 'PUT' })
+  await expectProcessed(100, 101)
 })

@@ -15,6 +15,17 @@ export {
   offlineReplicasText,
   quorumProblems,
 } from './admin/health.ts'
+export {
+  aclCoverage,
+  aclKey,
+  aclsByKey,
+  aclText,
+  indexAcls,
+  isGrant,
+  narrowAcls,
+  parseAclReportEntry,
+  toAclReport,
+} from './admin/mirrors/acl-sets.ts'
 export { randomProducerIdFloor } from './admin/mirrors/mirrors.ts'
 export {
   type BrokerReport,
@@ -26,8 +37,10 @@ export {
   type PartitionReport,
   type ReportedState,
   reportedName,
+  sharedGrantsKey,
 } from './admin/mirrors/reports.ts'
 export { beginReverse, planReverse, type ReversePlan } from './admin/mirrors/reverse.ts'
+export { describeAclConflict, findRevocations } from './admin/mirrors/revocations.ts'
 export { matchesSourceBatch } from './admin/mirrors/same-batch.ts'
 export { type Comparison, comparePartition } from './admin/mirrors/verify.ts'
 export { wholeBatches } from './admin/mirrors/whole-batches.ts'

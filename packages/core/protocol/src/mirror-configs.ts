@@ -25,6 +25,8 @@ export interface MirrorLink {
   readonly id: string
   /** The id of the stopped mirror that this one replaced in a failback. This mirror manages its copied ACLs. */
   readonly previousId?: string
+  /** This cluster was the source before, so it follows the revocations of grants that it did not copy. */
+  readonly isFailback?: boolean
   readonly order: DesiredMirrorState
   /** The bootstrap servers of the source, separated by commas. */
   readonly from: string
@@ -38,6 +40,8 @@ export interface MirrorLink {
   readonly acls: boolean
   /** The cluster-wide rate limit. */
   readonly bytesPerSecond?: number
+  /** Set with `promoting` if partitions may have gaps. */
+  readonly acceptsGaps?: boolean
   /** Set with `stopping` if a promotion has copied everything. */
   readonly isPromoted?: boolean
 }
@@ -92,6 +96,8 @@ const LINK_FIELDS: Readonly<Record<keyof MirrorLink, Check>> = {
   schemas: isBoolean,
   acls: isBoolean,
   bytesPerSecond: optional((value) => isCount(value) && value !== 0),
+  isFailback: optional(isBoolean),
+  acceptsGaps: optional(isBoolean),
   isPromoted: optional(isBoolean),
 }
 

@@ -1,11 +1,11 @@
 /** Lists the effects of `ottla mirror reverse` beyond the removed records. */
 import { isKeyTopic, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { type ReversePlan, readRanges } from '@ottla/client/internal'
+import { aclText, describeAclConflict, type ReversePlan, readRanges } from '@ottla/client/internal'
 import { printList } from './losses.ts'
 
 export async function printDependentState(oldSource: Kafka, plan: ReversePlan): Promise<void> {
-  const { aborted, extra, groups, transactions, unchecked, unmirrored } = plan
+  const { aborted, acls, extra, groups, transactions, unchecked, unmirrored } = plan
   printList(
     'Aborted by the failover, although the old source may have committed them',
     aborted.map(({ topic, partition, from, to }) => `${topic}-${partition}: offsets ${from} to ${to - 1}`),
@@ -29,6 +29,9 @@ export async function printDependentState(oldSource: Kafka, plan: ReversePlan): 
     groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId),
   )
   printList('Open transactions that are aborted', transactions)
+  printList('Grants that this cluster has revoked, and that are deleted in the old source', acls.revoked.map(aclText))
+  printList('Grants that you must revoke in the old source first', acls.conflicts.map(describeAclConflict))
+  printList('Grants that only the old source has, and keeps', acls.retained.map(aclText))
   printList('Warnings', unchecked)
   printList(
     'Topics that were never mirrored, and stay as they are',

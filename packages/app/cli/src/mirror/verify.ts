@@ -6,6 +6,7 @@ import type { Command } from 'commander'
 import { withKafka } from '../client/cluster.ts'
 import { escapeControls, note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
+import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { mirrorSubcommand, type SourceOptions, withSource, withSourceKafka } from './common.ts'
 
 const PARTITION_CONCURRENCY = 8
@@ -29,17 +30,25 @@ export function addVerify(command: Command): void {
       'EQUAL BATCHES': (row) => row.equal,
       COMPACTED: (row) => row.compacted,
       'NOT COPIED': (row) => row.notCopied,
-      RESULT: ({ difference }) => (difference === null ? 'ok' : `offset ${difference.offset}: ${difference.reason}`),
+      RESULT: ({ difference, expired }) => {
+        if (difference !== null) return `offset ${difference.offset}: ${difference.reason}`
+        return expired > 0 ? `${pluralize(expired, 'offset')} expired` : 'ok'
+      },
     })
     const different = rows.filter(({ difference }) => difference !== null).length
-    // This is not a failure, because each cluster applies retention to its own segments.
-    for (const { topic, partition, expired } of rows.filter((row) => row.expired > 0))
+    const trimmed = rows.filter((row) => row.expired > 0)
+    for (const { topic, partition, expired } of trimmed)
       note(
         `${topic}-${partition}: the mirror has already deleted ${pluralize(expired, 'offset')} that the source retains`,
       )
     for (const problem of problems) note(escapeControls(problem))
     if (different > 0) throw new CliError(`the mirror differs from its source in ${pluralize(different, 'partition')}`)
     if (problems.length > 0) throw new CliError('the compared records match, but the mirror is incomplete')
+    // This has its own exit code, because each cluster applies retention to its own segments.
+    if (trimmed.length > 0)
+      throw new CliError("the compared records match, but the mirror lacks the source's oldest records", {
+        exitCode: UNHEALTHY_EXIT_CODE,
+      })
     note(`The mirror is a prefix of its source in ${pluralize(rows.length, 'partition')}.`)
   })
 }
@@ -76,7 +85,7 @@ async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStat
       from,
       to,
       notCopied,
-      expired: Math.max(0, starts[at]!.offset - sourceStarts[at]!.offset),
+      expired: Math.max(0, Math.min(to, starts[at]!.offset) - sourceStarts[at]!.offset),
       isStopped: state === 'stopped',
       sourceEnd: sourceEnds[at]!.offset,
       isCompacted: compacted.has(topic),

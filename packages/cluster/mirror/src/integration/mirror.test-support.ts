@@ -20,6 +20,7 @@ interface Options {
   readonly sourceNodes?: number
   readonly targetNodes?: number
   readonly properties?: Readonly<Record<string, string>>
+  readonly targetProperties?: Readonly<Record<string, string>>
 }
 
 export const addressOf = (id: number): string => `${hostOf(id)}:9092`
@@ -38,7 +39,12 @@ export class TwoClusters {
     this.b = target.client()
   }
 
-  static async start({ sourceNodes = 1, targetNodes = 1, properties = {} }: Options = {}): Promise<TwoClusters> {
+  static async start({
+    sourceNodes = 1,
+    targetNodes = 1,
+    properties = {},
+    targetProperties,
+  }: Options = {}): Promise<TwoClusters> {
     await loadOptionalParts()
     const format = (seed: number, first: number, count: number, neighbor?: SimCluster): Promise<SimCluster> => {
       const roles = new Map(
@@ -46,7 +52,8 @@ export class TwoClusters {
       )
       const factor = String(count)
       const factors = { 'default.replication.factor': factor, 'offsets.topic.replication.factor': factor }
-      return SimCluster.format(seed, roles, { ...PROPERTIES, ...factors, ...properties }, neighbor)
+      const overrides = neighbor === undefined ? {} : targetProperties
+      return SimCluster.format(seed, roles, { ...PROPERTIES, ...factors, ...properties, ...overrides }, neighbor)
     }
     const source = await format(1, 1, sourceNodes)
     const target = await format(2, 11, targetNodes, source)

@@ -75,3 +75,83 @@ it('the plan of a failback names what the operator is not allowed to see', async
     unchecked: [expect.stringContaining('DESCRIBE on the cluster'), expect.stringContaining('orders-0')],
   })
 })
+
+async function failOverWith(acls: readonly Acl[]): Promise<TwoClusters> {
+  const two = await TwoClusters.start({ properties: { ...AUTHORIZER, 'super.users': 'User:ANONYMOUS' } })
+  await two.run(two.a.admin().topics.create('orders'))
+  await two.run(two.a.admin().groups.commit('workers', { topic: 'orders', partition: 0, offset: 0 }))
+  await two.run(two.a.admin().acls.create(acls))
+  await two.mirror({ acls: true, groups: '.*' })
+  await two.source.clock.runFor(8000)
+  const { leftBehind } = await two.run(two.b.admin().mirrors.failover('dr'))
+  expect(leftBehind.join()).not.toContain('no such group')
+  return two
+}
+
+const EVE: Acl = { ...READ, principal: 'User:eve' }
+
+it.each(['before', 'after'])('the old source loses the grants that are revoked %s a failback', async (when) => {
+  const revoked: Acl[] = [EVE, { ...EVE, resource: 'group', name: 'workers' }]
+  const unmirrored: Acl = { ...EVE, resource: 'transactional-id', operation: 'write' }
+  const kept = [{ ...READ, principal: 'User:bob' }, unmirrored]
+  const two = await failOverWith([...revoked, ...kept])
+  if (when === 'after') await two.reverse()
+  await two.source.clock.runFor(8000)
+  await two.source.stop(1)
+  for (const acl of revoked) await two.run(two.b.admin().acls.delete(acl))
+  await two.run(two.source.start(1))
+  if (when === 'before') {
+    expect(await two.run(planReverse(two.b, two.a, 'dr'))).toMatchObject({ acls: { retained: [unmirrored] } })
+    await two.reverse()
+  }
+  await two.run(two.a.admin().mirrors.promote('dr'))
+  expect(new Set(await two.run(two.a.admin().acls.list({})))).toEqual(new Set(kept))
+})
+
+it('a failback is refused while a pattern of the old source allows what was revoked', async () => {
+  const two = await failOverWith([{ ...EVE, name: '*' }])
+  await two.run(two.b.admin().acls.delete(EVE))
+  await expect(two.reverse()).rejects.toThrow('User:eve read on topic orders')
+  await two.run(two.a.admin().acls.create({ ...EVE, permission: 'deny' }))
+  await two.reverse()
+})
+
+it('a promotion waits while a pattern of the old source allows what was revoked', async () => {
+  const pattern: Acl = { ...EVE, name: 'ord', pattern: 'prefixed' }
+  const two = await failOverWith([pattern])
+  await two.reverse()
+  await two.run(two.b.admin().acls.delete(EVE))
+  const promotion = two.a.admin().mirrors.promote('dr')
+  await two.source.clock.runFor(20_000)
+  expect((await two.run(two.a.admin().mirrors.describe('dr'))).waitingFor).toContain('User:eve read on topic orders')
+  await two.run(two.a.admin().acls.delete(pattern))
+  await two.run(promotion)
+  expect(await two.run(two.a.admin().acls.list({}))).toEqual([])
+})
+
+it('a grant that only the standby has ever had is kept, with a warning', async () => {
+  const two = await failOverWith([{ ...READ, principal: 'User:bob' }])
+  await two.run(two.a.admin().acls.create(EVE))
+  await two.reverse()
+  await two.until(({ warnings }) => warnings.join().includes('User:eve'), two.a)
+  expect(await two.run(two.a.admin().acls.list({}))).toContainEqual(EVE)
+})
+
+it('the promotion of a failback waits for a group that has kept running with older offsets', async () => {
+  const two = await TwoClusters.start()
+  const { groups, mirrors, topics } = two.a.admin()
+  await two.run(topics.create('orders'))
+  await two.mirror({ groups: '.*' })
+  const consumer = two.a.consumer({ groupId: 'totals', topics: ['orders'], autoCommit: false })
+  void consumer.run({ eachRecord: () => {} })
+  await two.run(two.b.admin().mirrors.promote('dr'))
+  await two.write(two.b, 'orders', 'counted')
+  await two.run(two.b.admin().groups.commit('totals', { topic: 'orders', partition: 0, offset: 1 }))
+  await two.reverse()
+  const promotion = mirrors.promote('dr')
+  await two.source.clock.runFor(20_000)
+  expect((await two.run(mirrors.describe('dr'))).waitingFor).toContain('group totals')
+  await two.run(consumer.close())
+  await two.run(promotion)
+  expect(await two.run(groups.committed('totals'))).toMatchObject([{ offset: 1 }])
+})

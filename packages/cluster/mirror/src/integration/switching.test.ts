@@ -131,3 +131,35 @@ describe('a failback', () => {
     expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e', '5:f'])
   })
 })
+
+it('a group config that the target rejects is left behind, and blocks neither the others nor a promotion', async () => {
+  const two = await TwoClusters.start({ targetProperties: { 'group.share.max.record.lock.duration.ms': '40000' } })
+  const group = { type: 'group', name: 'workers' } as const
+  const set = { 'share.record.lock.duration.ms': '50000', 'share.isolation.level': 'read_committed' }
+  await two.run(two.a.admin().topics.create('orders'))
+  await two.run(two.a.admin().configs.change(group, { set }))
+  expect((await two.mirror({ groups: '.*' })).problems).toEqual([])
+  const { leftBehind } = await two.run(two.b.admin().mirrors.promote('dr'))
+  expect(leftBehind.join()).toContain('share.record.lock.duration.ms of group workers')
+  const [described] = await two.run(two.b.admin().configs.describe(group))
+  expect(described!.entries.filter(({ source }) => source === 'group')).toMatchObject([{ value: 'read_committed' }])
+})
+
+it('the brokers do not promote over a gap that appears after the client has stopped waiting', async () => {
+  const two = await TwoClusters.start()
+  const { mirrors } = two.b.admin()
+  await two.run(two.a.admin().topics.create('orders'))
+  await two.write(two.a, 'orders', 'a')
+  await two.mirror()
+  await two.run(mirrors.pause('dr'))
+  await two.write(two.a, 'orders', 'missed', 'b')
+  await two.run(two.a.admin().topics.deleteRecords({ topic: 'orders', partition: 0, offset: 2 }))
+  await two.source.stop(1)
+  const abort = new AbortController()
+  const promotion = mirrors.promote('dr', { signal: abort.signal, onStatus: () => abort.abort() })
+  await expect(two.run(promotion)).rejects.toMatchObject({ code: 'ABORTED' })
+  await two.run(two.source.start(1))
+  await two.source.clock.runFor(60_000)
+  expect((await two.run(mirrors.describe('dr'))).waitingFor).toContain('--accept-gaps')
+  expect(await two.run(mirrors.promote('dr', { acceptGaps: true }))).toMatchObject({ state: 'stopped' })
+})

@@ -4,16 +4,18 @@
  */
 import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import type { Acl, Admin } from '@ottla/client'
-import { bindingOf } from '@ottla/client/internal'
 import {
-  AclIndex,
-  AclOperation,
-  type ControlResources,
-  isExplicitAcl,
-  ResourceType,
-  requiresLiteralAcl,
-  WILDCARD,
-} from '@ottla/protocol'
+  aclCoverage,
+  aclKey,
+  aclsByKey,
+  aclText,
+  indexAcls,
+  isGrant,
+  narrowAcls,
+  parseAclReportEntry,
+  toAclReport,
+} from '@ottla/client/internal'
+import { type ControlResources, ResourceType, WILDCARD } from '@ottla/protocol'
 import { chunksOf, type SyncPass } from './sync-pass.ts'
 
 const CREATE_BATCH_SIZE = 1000
@@ -25,16 +27,16 @@ const TOO_MANY_ACLS =
   'the mirrored topics and groups need too many literal ACLs. Create prefixed ACLs in this cluster, and turn off --acls'
 
 export class AclSync {
-  /** The ACLs that this mirror has created, by `keyOf`. */
+  /** The ACLs that this mirror has created, by `aclKey`. */
   readonly #copied: Map<string, Acl>
 
   /** `report` is an earlier value of {@link report}. */
   constructor(report: readonly string[]) {
-    this.#copied = byKey(report.flatMap(parseReportEntry))
+    this.#copied = aclsByKey(report.flatMap(parseAclReportEntry))
   }
 
   get report(): string[] {
-    return toReport([...this.#copied.values()])
+    return toAclReport([...this.#copied.values()])
   }
 
   /**
@@ -45,10 +47,10 @@ export class AclSync {
     const { controlResources } = pass.world
     const topics = pass.topics().map(({ topic }) => topic.name)
     const sourceAcls = await source.acls.list({}, pass.call)
-    const existing = byKey(await pass.local.acls.list({}, pass.call))
+    const existing = aclsByKey(await pass.local.acls.list({}, pass.call))
     const localGrants = [...existing].flatMap(([key, acl]) => (isGrant(acl) && !this.#copied.has(key) ? acl : []))
     // A failback brings back the narrowed copies of this cluster's patterns, which would outlive a revoked pattern.
-    const isCovered = coverageOf(localGrants, controlResources)
+    const isCovered = aclCoverage(localGrants, controlResources)
     const isPresent = (key: string, acl: Acl): boolean => existing.has(key) || isCovered(acl)
     const createMissing = async (wanted: Map<string, Acl>, maxReportBytes: number): Promise<void> => {
       const missing = [...wanted].flatMap(([key, acl]) => (isPresent(key, acl) ? [] : acl))
@@ -73,17 +75,16 @@ export class AclSync {
     await createMissing(new Map(candidates.filter(([, { name }]) => !local.has(name))), MAX_REPORT_BYTES / 2)
     const mirrored = { topic: new Set(topics), group: new Set(groups.filter((name) => !local.has(name))) }
     pass.leftBehind.acls = sourceAcls.flatMap((acl) =>
-      existing.has(keyOf(acl)) ? [] : (describeOmission(acl, mirrored) ?? []),
+      existing.has(aclKey(acl)) ? [] : (describeOmission(acl, mirrored) ?? []),
     )
   }
 
   async #create(pass: SyncPass, acls: readonly Acl[], maxReportBytes: number): Promise<void> {
     if (acls.length === 0) return
-    const report = toReport([...byKey([...this.#copied.values(), ...acls]).values()])
-    if (Buffer.byteLength(JSON.stringify(report)) > maxReportBytes) throw new Error(TOO_MANY_ACLS)
+    checkReportSize(toAclReport([...aclsByKey([...this.#copied.values(), ...acls]).values()]), maxReportBytes)
     for (const batch of chunksOf(acls, CREATE_BATCH_SIZE)) {
       // A request that fails may still have created some of them.
-      for (const acl of batch) this.#copied.set(keyOf(acl), acl)
+      for (const acl of batch) this.#copied.set(aclKey(acl), acl)
       await pass.local.acls.create(batch, pass.call)
     }
   }
@@ -91,9 +92,13 @@ export class AclSync {
   async #delete(pass: SyncPass, acls: readonly Acl[]): Promise<void> {
     for (const acl of acls) {
       await pass.local.acls.delete(acl, pass.call)
-      this.#copied.delete(keyOf(acl))
+      this.#copied.delete(aclKey(acl))
     }
   }
+}
+
+export function checkReportSize(report: readonly string[], maxBytes: number = MAX_REPORT_BYTES): void {
+  if (Buffer.byteLength(JSON.stringify(report)) > maxBytes) throw new Error(TOO_MANY_ACLS)
 }
 
 /**
@@ -115,8 +120,8 @@ export async function findLocalGroups(pass: SyncPass, names: ReadonlySet<string>
 
 /** Returns null if the ACL is copied as it is. */
 function describeOmission(acl: Acl, mirrored: Partial<Record<Acl['resource'], ReadonlySet<string>>>): string | null {
-  const { permission, principal, operation, resource, pattern, name } = acl
-  const subject = `ACL ${permission} ${principal} ${operation} on ${resource} ${name}${pattern === 'prefixed' ? '*' : ''}`
+  const { resource, pattern, name } = acl
+  const subject = aclText(acl)
   const names = mirrored[resource]
   if (names === undefined || name.startsWith(UNMASK_PREFIX)) return `${subject}: ACLs of this kind are not copied`
   if (pattern === 'prefixed' || name === WILDCARD)
@@ -124,75 +129,23 @@ function describeOmission(acl: Acl, mirrored: Partial<Record<Acl['resource'], Re
   return names.has(name) ? null : `${subject}: no such ${resource} is mirrored`
 }
 
-const isGrant = ({ permission }: Acl): boolean => permission === 'allow'
 const isDenial = (acl: Acl): boolean => !isGrant(acl)
 
-function narrow(
+export function narrow(
   acls: readonly Acl[],
   topics: readonly string[],
   groups: readonly string[],
   control: ControlResources | null,
 ): Map<string, Acl> {
-  const index = indexOf(acls)
+  const index = indexAcls(acls)
   const narrowed: Acl[] = []
   const add = (resourceType: number, name: string): void => {
-    for (const acl of narrowTo(index, resourceType, name, control)) narrowed.push(acl)
+    for (const acl of narrowAcls(index, resourceType, name, control)) narrowed.push(acl)
     if (narrowed.length > MAX_MATCHES) throw new Error(TOO_MANY_ACLS)
   }
   // An ACL for such a name would allow unmasking another topic, which need not be mirrored.
   for (const name of topics) if (!name.startsWith(UNMASK_PREFIX)) add(ResourceType.TOPIC, name)
   // `*` is a valid group id, but an ACL with that name matches every group. No ACL can have an empty name.
   for (const name of groups) if (name !== WILDCARD && name !== '') add(ResourceType.GROUP, name)
-  return byKey(narrowed)
-}
-
-/** Returns a test for whether a literal ACL is the narrowed form of one of `acls`. */
-function coverageOf(acls: readonly Acl[], control: ControlResources | null): (literal: Acl) => boolean {
-  const ruleOf = (acl: Acl): string => keyOf({ ...acl, name: '', pattern: 'literal' })
-  const indexes = new Map(Array.from(Map.groupBy(acls, ruleOf), ([rule, group]) => [rule, indexOf(group)]))
-  return (literal) => {
-    const index = indexes.get(ruleOf(literal))
-    return index !== undefined && narrowTo(index, bindingOf(literal).resourceType, literal.name, control).length > 0
-  }
-}
-
-function indexOf(acls: readonly Acl[]) {
-  return new AclIndex(acls.map((acl) => ({ ...bindingOf(acl), acl })))
-}
-
-/** Returns the ACLs that apply to one resource, as literal ACLs. */
-function narrowTo(
-  index: ReturnType<typeof indexOf>,
-  resourceType: number,
-  name: string,
-  control: ControlResources | null,
-): Acl[] {
-  const narrowed: Acl[] = []
-  const isControl = control !== null && requiresLiteralAcl(control, AclOperation.ALL, resourceType, name)
-  for (const { acl } of index.of(resourceType, name)) {
-    const isPattern = !isExplicitAcl(bindingOf(acl), name)
-    // Narrowing must not turn a pattern into the literal grant that opens a control resource.
-    if (!(isControl && isPattern && isGrant(acl))) narrowed.push({ ...acl, name, pattern: 'literal' })
-  }
-  return narrowed
-}
-
-/** Each entry is an ACL as JSON whose `name` lists all resources that have it. */
-function toReport(acls: readonly Acl[]): string[] {
-  const groups = Map.groupBy(acls, (acl) => keyOf({ ...acl, name: '' }))
-  return Array.from(groups.values(), (group) => JSON.stringify({ ...group[0], name: group.map(({ name }) => name) }))
-}
-
-/** Earlier versions wrote a single name. */
-function parseReportEntry(json: string): Acl[] {
-  const entry = JSON.parse(json) as Omit<Acl, 'name'> & { readonly name: string | string[] }
-  return [entry.name].flat().map((name) => ({ ...entry, name }))
-}
-
-function byKey(acls: readonly Acl[]): Map<string, Acl> {
-  return new Map(acls.map((acl) => [keyOf(acl), acl]))
-}
-
-function keyOf({ resource, name, pattern, principal, host, operation, permission }: Acl): string {
-  return JSON.stringify([resource, name, pattern, principal, host, operation, permission])
+  return aclsByKey(narrowed)
 }

@@ -8,6 +8,7 @@ import { chunksOf, type SyncPass } from './sync-pass.ts'
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 const DESCRIBE_BATCH_SIZE = 200
 const CANNOT_LIST: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'])
+const REJECTED: ReadonlySet<string> = new Set(['INVALID_CONFIG', 'INVALID_REQUEST', 'POLICY_VIOLATION'])
 
 export class GroupConfigSync {
   /** Once refused, the request is not repeated, because each denial goes to the source's audit log. */
@@ -39,10 +40,7 @@ export class GroupConfigSync {
     for (const [name, change] of changes) {
       if (localGroups.has(name))
         leftBehind.push(`the configs of group ${name}, which is already in use in this cluster`)
-      else
-        await pass.attempt(`the configs of group ${name}`, () =>
-          pass.local.configs.change({ type: 'group', name }, change, pass.call),
-        )
+      else await pass.attempt(`the configs of group ${name}`, () => applyChange(pass, name, change, leftBehind))
     }
     pass.leftBehind.groupConfigs = leftBehind
   }
@@ -63,6 +61,28 @@ export class GroupConfigSync {
     }
     const pattern = new Pattern(link.groups)
     return [...names].filter((name) => pattern.matches(name))
+  }
+}
+
+/** This cluster may have other limits than the source. A config that it rejects must not hold back the others. */
+async function applyChange(
+  pass: SyncPass,
+  group: string,
+  change: ReturnType<typeof changeOf>,
+  leftBehind: string[],
+): Promise<void> {
+  try {
+    await pass.local.configs.change({ type: 'group', name: group }, change, pass.call)
+  } catch (error) {
+    if (!(error instanceof KafkaError) || !REJECTED.has(error.code)) throw error
+    const names = [...change.reset, ...Object.keys(change.set)]
+    if (names.length === 1) {
+      leftBehind.push(`${names[0]} of group ${group}, which this cluster rejects: ${error.message}`)
+      return
+    }
+    for (const name of change.reset) await applyChange(pass, group, { set: {}, reset: [name] }, leftBehind)
+    for (const [name, value] of Object.entries(change.set))
+      await applyChange(pass, group, { set: { [name]: value }, reset: [] }, leftBehind)
   }
 }
 

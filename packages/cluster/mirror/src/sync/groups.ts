@@ -117,6 +117,8 @@ export class GroupSync {
     } catch (error) {
       if (!(error instanceof KafkaError) || !ACTIVE_GROUP_ERRORS.has(error.code)) throw error
       pass.warnings.push(`group ${groupId} has members in this cluster, so its offsets are not copied`)
+      if (pass.link.isFailback === true && pass.link.order === 'promoting')
+        checkCaughtUp(offsets, await committedIn(local))
     }
     if (Object.keys(sourceOffsets).every(isSame)) return
     await this.#status
@@ -150,6 +152,16 @@ async function shareStartOffsets(
       `share group ${groupId}: the acknowledgements after its first unfinished record (${repeated}). These records are delivered again`,
     )
   return offsets
+}
+
+/** An application that was left running would otherwise repeat work whose results the mirror has already copied. */
+function checkCaughtUp(inSource: readonly CommittedOffset[], inTarget: readonly CommittedOffset[]): void {
+  const local = byName(inTarget)
+  const behind = inSource.find((entry) => entry.offset > (local[nameOf(entry)] ?? 0))
+  if (behind === undefined) return
+  throw new Error(
+    `it has members in this cluster, and is behind the source in ${nameOf(behind)}. Stop them until the promotion is complete`,
+  )
 }
 
 function byName(offsets: readonly CommittedOffset[]): Record<string, number> {

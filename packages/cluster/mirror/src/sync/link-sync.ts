@@ -13,6 +13,7 @@ import { AclSync } from './acls.ts'
 import { GroupConfigSync } from './group-configs.ts'
 import { GroupSync } from './groups.ts'
 import { Promotion } from './promotion.ts'
+import { syncRevocations } from './revocations.ts'
 import { advanceSwitchover, type Reports, reportsOf } from './switchover.ts'
 import { ALL_BROKERS, SyncPass } from './sync-pass.ts'
 import { removeDeletedTopicStates, syncTopics } from './topics.ts'
@@ -107,9 +108,12 @@ export class LinkSync {
       pass.leftBehind.acls = ['any ACLs of the source, because the mirror has no --acls']
       return
     }
+    const groups = this.#groups.mirroredGroups(pass.link)
+    if (pass.link.isFailback === true)
+      await pass.attempt('revoked ACLs', () => syncRevocations(pass, source.admin(), this.#status, groups))
     await pass.attempt('ACLs', async () => {
       this.#acls ??= new AclSync(this.#copiedAcls())
-      await this.#acls.run(pass, source.admin(), this.#groups.mirroredGroups(pass.link))
+      await this.#acls.run(pass, source.admin(), groups)
     })
   }
 

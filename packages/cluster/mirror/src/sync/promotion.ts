@@ -1,5 +1,6 @@
 /** Decides when a promotion is lossless. A mirror only reads its source, so it must wait for the producers to stop. */
 import type { Admin } from '@ottla/client'
+import type { PartitionReport } from '@ottla/client/internal'
 import { type Reports, reportsOf } from './switchover.ts'
 import { nameOf, type SyncPass } from './sync-pass.ts'
 
@@ -12,11 +13,17 @@ export class Promotion {
 
   /** Resolves to what the promotion waits for. null if the source is quiet and the mirror has all its records. */
   async blockedReason(pass: SyncPass, source: Admin, reports: Reports): Promise<string | null> {
+    const reportedEnds = new Map<string, number>()
     for (const entry of pass.topics()) {
       const topicReports = reportsOf(entry, reports)
       const laggingIndex = topicReports.findIndex((report) => report?.state !== 'mirroring')
       if (laggingIndex >= 0)
         return `partition ${entry.topic.name}-${laggingIndex}: ${topicReports[laggingIndex]?.reason ?? 'it is not mirrored yet'}`
+      for (const report of topicReports as PartitionReport[]) {
+        if (report.gap !== null && pass.link.acceptsGaps !== true)
+          return `a promotion with --accept-gaps, because of ${nameOf(report)}: ${report.gap}`
+        reportedEnds.set(nameOf(report), report.end)
+      }
     }
     const partitions = pass.partitions()
     if (partitions.length === 0) return null
@@ -38,7 +45,10 @@ export class Promotion {
     }
     const open = ends.find(({ offset }, at) => stable[at]!.offset !== offset)
     if (open !== undefined) return `the source has an open transaction in ${nameOf(open)}`
-    const behind = ends.find(({ offset }, at) => local[at]!.offset !== offset)
+    // A report from before the last records could lack a gap.
+    const behind = ends.find(
+      (end, at) => local[at]!.offset !== end.offset || reportedEnds.get(nameOf(end)) !== end.offset,
+    )
     return behind === undefined ? null : `the last records of ${nameOf(behind)}`
   }
 }

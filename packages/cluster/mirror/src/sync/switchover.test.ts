@@ -16,7 +16,10 @@ const TOPIC = {
 
 function reports(...states: string[]): Reports {
   return new Map(
-    states.map((state, index) => [reportedName('id', index), { state, end: 10 + index, openTransactions: 1 }]),
+    states.map((state, index) => [
+      reportedName('id', index),
+      { topic: 'orders', partition: index, state, gap: null, end: 10 + index, openTransactions: 1 },
+    ]),
   ) as unknown as Reports
 }
 
@@ -52,11 +55,11 @@ it.each([
   [{}, null],
   [{ state: 'waiting' }, 'orders-1'],
   [{ nowMs: 2999 }, 'without a write'],
-  [{ end: 6, stable: 6, local: 6 }, 'Stop its producers'],
+  [{ end: 11, stable: 11, local: 11 }, 'Stop its producers'],
   [{ stable: 4 }, 'open transaction'],
   [{ local: 4 }, 'the last records'],
 ])('a promotion with %o waits for: %s', async (change, reason) => {
-  const now = { nowMs: 0, state: 'mirroring', end: 5, stable: 5, local: 5 }
+  const now = { nowMs: 0, state: 'mirroring', end: 10, stable: 10, local: 10 }
   const offsets = async (offset: number) => [{ topic: 'orders', partition: 0, offset }]
   const list = (_partitions: unknown, _at: unknown, options?: { isolation?: string }) =>
     offsets(options?.isolation === 'committed' ? now.stable : now.end)

@@ -75,7 +75,7 @@ export class Mirrors {
    */
   async createWith(
     name: string,
-    settings: MirrorSettings & Pick<MirrorLink, 'previousId'>,
+    settings: MirrorSettings & Pick<MirrorLink, 'previousId' | 'isFailback'>,
     order: DesiredMirrorState,
     topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
     options: AdminCallOptions = {},
@@ -204,7 +204,7 @@ export class Mirrors {
     const link = await this.#requireLink(name, call)
     const refusesGaps = order === 'promoting' && !acceptGaps
     if (refusesGaps) await this.#refuseGaps(await this.describe(name, call), call)
-    if (link.order !== 'stopping') await this.#store(name, { ...link, order }, call)
+    if (link.order !== 'stopping') await this.#store(name, { ...link, order, acceptsGaps: acceptGaps }, call)
     for (;;) {
       const status = await this.describe(name, call)
       if (status.state === 'stopped') return status

@@ -66,6 +66,7 @@ export interface LinkReport {
 export type GroupReport = Readonly<Record<string, number>>
 
 export const linkReportKey = (linkId: string): string => `${linkId}/link`
+export const sharedGrantsKey = (linkId: string): string => `${linkId}/shared-grants`
 export const groupReportKey = (linkId: string, groupId: string): string => `${linkId}/group/${groupId}`
 export const brokerReportKey = (linkId: string, brokerId: number): string => `${linkId}/broker/${brokerId}`
 
@@ -89,6 +90,12 @@ export class MirrorReports {
   ofLink(linkId: string): LinkReport | null {
     const report = this.#store.entries.get(linkReportKey(linkId)) as Partial<LinkReport> | null
     return [report?.problems, report?.warnings, report?.acls].every(Array.isArray) ? (report as LinkReport) : null
+  }
+
+  /** The grants that a failback mirror has seen in both clusters, in the format of `LinkReport.acls`. */
+  sharedGrants(linkId: string): readonly string[] {
+    const report = this.#store.entries.get(sharedGrantsKey(linkId))
+    return Array.isArray(report) ? (report as string[]) : []
   }
 
   ofGroup(linkId: string, groupId: string): GroupReport {

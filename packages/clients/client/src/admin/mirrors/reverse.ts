@@ -17,6 +17,7 @@ import {
   rewindGroups,
   trimLocalLedgers,
 } from './reverse-state.ts'
+import { type AclPlan, describeAclConflict, EMPTY_ACL_PLAN, planAclRevocations } from './revocations.ts'
 import type { MirrorSettings } from './status.ts'
 
 export interface ReversePlan {
@@ -25,6 +26,7 @@ export interface ReversePlan {
   /** The batches that the failover has aborted, and that the old source may have committed. */
   readonly aborted: readonly Range[]
   readonly groups: readonly GroupRewind[]
+  readonly acls: AclPlan
   /** The transactional ids whose open transactions are aborted. */
   readonly transactions: readonly string[]
   /** Describes the groups and transactions that the failback misses, because the caller may not see them. */
@@ -69,6 +71,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     extra,
     aborted: await findAbortedBatches(currentKafka, oldKafka, extra),
     groups: await planGroupRewinds(oldKafka, extra, topicStates),
+    acls: acls ? await planAclRevocations(currentKafka, oldKafka, stored.links.get(name)!.id) : EMPTY_ACL_PLAN,
     transactions: await openTransactions(oldKafka, topicStates),
     unchecked: await describeUnchecked(oldKafka, extra, topicStates),
     unmirrored: (await old.topics.list())
@@ -92,11 +95,15 @@ export async function beginReverse(
 ): Promise<ReversePlan['extra']> {
   const old = oldKafka.admin()
   checkGroupsStopped(plan.groups)
+  const [conflict] = plan.acls.conflicts
+  if (conflict !== undefined) throw invalid(`${describeAclConflict(conflict)}. Nothing was changed`)
+  for (const acl of plan.acls.revoked) await old.acls.delete(acl)
   const existing = (await old.mirrors.list()).find((one) => one.name === name)
   // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
   const predecessor = existing?.state === 'stopped' ? await retireMirror(old, name, plan) : {}
   if (existing?.state !== 'paused' || existing.from !== connection.from) {
-    await old.mirrors.createWith(name, { ...plan.settings, ...connection, ...predecessor }, 'paused', plan.topicStates)
+    const settings = { ...plan.settings, ...connection, ...predecessor, isFailback: true }
+    await old.mirrors.createWith(name, settings, 'paused', plan.topicStates)
   }
   await fenceProducers(oldKafka, await openTransactions(oldKafka, plan.topicStates))
   const extra = await extraRecords(old, plan.topicStates)

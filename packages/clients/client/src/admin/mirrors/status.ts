@@ -92,7 +92,7 @@ export interface MirrorStatusInputs {
 }
 
 export function statusOf({ name, link, topicStates, topics, reports, nowMs }: MirrorStatusInputs): MirrorStatus {
-  const { id, order, isPromoted: _, ...settings } = link
+  const { id, order, isPromoted: _, isFailback: _isFailback, acceptsGaps: _acceptsGaps, ...settings } = link
   const linkTopicStates = [...topicStates.values()].filter(({ linkId }) => linkId === id)
   const reported = reports.ofPartitions(id)
   const partitions = topics.flatMap((topic) => {
