@@ -9,7 +9,7 @@ import { isNoSpace } from './directory/no-space.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { ProducerState } from './producer/producer-state.ts'
 import { LogReader } from './read/log-reader.ts'
-import { createReadBufferPool } from './read/read-buffers.ts'
+import { createReadBufferPool, createWholeBatchPermits } from './read/read-buffers.ts'
 import type { LoadedLog } from './recovery/loader.ts'
 import type { RemoteLog } from './remote/remote-log.ts'
 import { INDEX_SUFFIX, LEADER_EPOCH_FILE, TIME_INDEX_SUFFIX } from './segment/format.ts'
@@ -107,6 +107,7 @@ export class LogCore {
       () => this.dir,
       () => this.config.indexIntervalBytes,
       shared?.readBuffers ?? createReadBufferPool(),
+      shared?.wholeBatchPermits ?? createWholeBatchPermits(),
       this.tail,
     )
     this.isTiered = options.isTiered ?? config.remoteStorage

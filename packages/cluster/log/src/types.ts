@@ -119,6 +119,8 @@ export interface SharedLimits {
   readonly tailBudget: TailBudget
   /** Buffers for reads from files. Default: the log has its own. */
   readonly readBuffers?: BufferPool
+  /** See `createWholeBatchPermits`. Default: the log has its own. */
+  readonly wholeBatchPermits?: Semaphore
 }
 
 /**

@@ -13,7 +13,7 @@ import type { LogDir } from '../directory/log-dir.ts'
 import { isNoSpace } from '../directory/no-space.ts'
 import { OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
 import { PartitionLog } from '../partition-log.ts'
-import { createReadBufferPool } from '../read/read-buffers.ts'
+import { createReadBufferPool, createWholeBatchPermits } from '../read/read-buffers.ts'
 import { Scrubber } from '../read/scrub.ts'
 import { DELETE_DIR_SUFFIX, STRAY_DIR_SUFFIX } from '../segment/format.ts'
 import type { LogConfig, LogWorld, OpenLogOptions, SharedLimits } from '../types.ts'
@@ -105,6 +105,7 @@ export class LogManager {
       flushPermits: new Semaphore(options.concurrentFlushes ?? DEFAULT_CONCURRENT_FLUSHES),
       tailBudget: new TailBudget(options.tailBytes ?? DEFAULT_TAIL_BYTES, { reusesChunks: true }),
       readBuffers: createReadBufferPool(),
+      wholeBatchPermits: createWholeBatchPermits(),
     }
     const onFailure = (dir: LogDir, error: Error): void => this.#dirFailed(dir, error)
     this.#logs = new CurrentLogs(world.metrics)

@@ -1,5 +1,5 @@
 /** Reads batches from segment files, using one large read that is trimmed to a batch boundary. */
-import type { BufferPool, Disk, DiskFile } from '@ottla/base'
+import type { BufferPool, Disk, DiskFile, Semaphore } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
   batchBaseOffset,
@@ -88,14 +88,23 @@ export class LogReader {
   readonly #indexes: SegmentIndexes
   readonly #indexIntervalBytes: () => number
   readonly #buffers: BufferPool
+  readonly #wholeBatchPermits: Semaphore
   readonly #tail: Tail
 
-  constructor(disk: Disk, dir: () => string, indexIntervalBytes: () => number, buffers: BufferPool, tail: Tail) {
+  constructor(
+    disk: Disk,
+    dir: () => string,
+    indexIntervalBytes: () => number,
+    buffers: BufferPool,
+    wholeBatchPermits: Semaphore,
+    tail: Tail,
+  ) {
     this.#disk = disk
     this.#dir = dir
     this.#indexIntervalBytes = indexIntervalBytes
     this.#indexes = new SegmentIndexes(disk, dir, indexIntervalBytes)
     this.#buffers = buffers
+    this.#wholeBatchPermits = wholeBatchPermits
     this.#tail = tail
   }
 
@@ -120,7 +129,7 @@ export class LogReader {
     /** The size of the skipped batch that ends at `position`, or 0. */
     let skippedSize = 0
     const endOfSegment = async (): Promise<null> => {
-      if (skippedSize > 0) await verifyBatch(file, position - skippedSize, skippedSize)
+      if (skippedSize > 0) await this.#verifyBatch(file, position - skippedSize, skippedSize)
       return null
     }
     for (;;) {
@@ -158,9 +167,9 @@ export class LogReader {
         }
         const baseOffset = batchBaseOffset(buffer, at)
         try {
-          if (skippedSize > 0 && baseOffset > offset) await verifyBatch(file, position - skippedSize, skippedSize)
+          if (skippedSize > 0 && baseOffset > offset) await this.#verifyBatch(file, position - skippedSize, skippedSize)
           const isAcrossLimit = baseOffset < limitOffset && lastOffsetOf(buffer, at) >= limitOffset
-          if (isAcrossLimit) await verifyBatch(file, position, batchSizeInBytes(buffer, at))
+          if (isAcrossLimit) await this.#verifyBatch(file, position, batchSizeInBytes(buffer, at))
         } catch (error) {
           memory.release()
           throw error
@@ -172,6 +181,10 @@ export class LogReader {
       memory.release()
       if (position >= size || at === 0) return await endOfSegment()
     }
+  }
+
+  #verifyBatch(file: ReadableFile, position: number, size: number): Promise<void> {
+    return this.#wholeBatchPermits.runExclusive(() => verifyBatch(file, position, size))
   }
 
   /** A position at or before the batch that contains `offset`. */
@@ -223,18 +236,20 @@ export class LogReader {
     }
     if (firstSize > buffer.length - at) {
       lease.drop()
-      const memory = this.#buffers.take(firstSize)
-      const whole = memory.bytes.subarray(0, firstSize)
-      if ((await file.read(whole, position)) < firstSize) {
-        memory.release()
-        throw new DamagedBatchError(`the file ends within the batch at ${position}`)
-      }
-      return {
-        bytes: whole,
-        baseOffset,
-        nextOffset: lastOffsetOf(whole, 0) + 1,
-        lease: new ReadLease(memory),
-      }
+      return await this.#wholeBatchPermits.runExclusive(async () => {
+        const memory = this.#buffers.take(firstSize)
+        const whole = memory.bytes.subarray(0, firstSize)
+        if ((await file.read(whole, position)) < firstSize) {
+          memory.release()
+          throw new DamagedBatchError(`the file ends within the batch at ${position}`)
+        }
+        return {
+          bytes: whole,
+          baseOffset,
+          nextOffset: lastOffsetOf(whole, 0) + 1,
+          lease: new ReadLease(memory),
+        }
+      })
     }
     const limit = Math.min(buffer.length, at + Math.max(maxBytes, firstSize))
     let end = at

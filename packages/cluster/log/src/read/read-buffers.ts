@@ -1,8 +1,18 @@
 /** Buffers for reads from files. They are reused after the response was sent. */
-import { BufferPool, type PooledBuffer } from '@ottla/base'
+import { BufferPool, type PooledBuffer, Semaphore } from '@ottla/base'
 
 /** Covers one response of the default `fetch.max.bytes`. */
 const MAX_FREE_BYTES = 80 * 1024 * 1024
+/** The default size of Node's thread pool. More reads would only wait there, with their buffers allocated. */
+const MAX_WHOLE_BATCH_READS = 4
+
+/**
+ * A read returns its first batch even beyond the byte limit, so callers cannot reserve that memory. These permits bound
+ * it until the read completes and its size is known.
+ */
+export function createWholeBatchPermits(): Semaphore {
+  return new Semaphore(MAX_WHOLE_BATCH_READS)
+}
 
 /** A typical read is slightly larger than 1 MiB, so sizes that only double would waste half of the pool. */
 export function createReadBufferPool(): BufferPool {

@@ -1,5 +1,5 @@
 /** Finds records by their time, for ListOffsets. */
-import type { LoopBudget } from '@ottla/base'
+import { type LoopBudget, Mutex } from '@ottla/base'
 import {
   batchBaseOffset,
   batchMagic,
@@ -19,6 +19,8 @@ import type { ReadResult, TimestampOffset } from '../types.ts'
 import type { LogReader } from './log-reader.ts'
 
 const cursor = new RecordCursor()
+/** One for each event loop. */
+const largeBatchMutexes = new WeakMap<LoopBudget, Mutex>()
 
 const SEARCH_READ_BYTES: number = 1024 * 1024
 
@@ -97,34 +99,51 @@ export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOf
   })
 }
 
+type Visit = (chunk: Buffer, batch: number) => TimestampOffset | null | undefined
+
+/** The offset at which the search continues, or its result. */
+type Step = number | TimestampOffset | null
+
 /** Visits the batches in order until `visit` returns something other than undefined. */
-async function search(
-  log: BatchSource,
-  from: number,
-  to: number,
-  visit: (chunk: Buffer, batch: number) => TimestampOffset | null | undefined,
-): Promise<TimestampOffset | null> {
-  for (let offset = from; offset < to; ) {
+async function search(log: BatchSource, from: number, to: number, visit: Visit): Promise<TimestampOffset | null> {
+  const read = (offset: number, handle: (result: ReadResult) => Promise<Step>): Promise<Step> => {
     const reading = log.read(offset, SEARCH_READ_BYTES, to)
-    // Bytes from memory are valid only until the next await. So await the result only if it is a promise.
-    const result = reading instanceof Promise ? await reading : reading
-    if (result.sizeInBytes === 0) {
-      // DeleteRecords moved the log start during the search. Continue there.
-      if (result.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE || log.logStartOffset <= offset) return null
-      offset = log.logStartOffset
-      continue
-    }
-    // The search may have to wait for the budget, so it needs a copy.
-    for (const chunk of result.chunks.map((bytes) => Buffer.from(bytes))) {
-      for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {
-        while (log.budget.isSpent) await log.budget.refilled()
-        const found = visit(chunk, at)
-        if (found !== undefined) return found
-      }
-    }
-    offset = result.nextOffset
+    // Bytes from memory are valid only until the next await.
+    return reading instanceof Promise ? reading.then(handle) : handle(reading)
+  }
+  const stepAt = (offset: number): Promise<Step> => {
+    const visitAll = (result: ReadResult): Promise<Step> => visitBatches(log, offset, result, visit)
+    // Otherwise each waiting search would hold its own copy of a batch of up to 100 MiB.
+    const rereadAlone = (): Promise<Step> => largeBatchMutexOf(log.budget).runExclusive(() => read(offset, visitAll))
+    return read(offset, (result) => (result.sizeInBytes > SEARCH_READ_BYTES ? rereadAlone() : visitAll(result)))
+  }
+  for (let offset = from; offset < to; ) {
+    const step = await stepAt(offset)
+    if (typeof step !== 'number') return step
+    offset = step
   }
   return null
+}
+
+async function visitBatches(log: BatchSource, offset: number, result: ReadResult, visit: Visit): Promise<Step> {
+  if (result.sizeInBytes === 0) {
+    // DeleteRecords moved the log start during the search. Continue there.
+    return result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && log.logStartOffset > offset ? log.logStartOffset : null
+  }
+  // The search may have to wait for the budget, so it needs a copy.
+  for (const chunk of result.chunks.map((bytes) => Buffer.from(bytes))) {
+    for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {
+      while (log.budget.isSpent) await log.budget.refilled()
+      const found = visit(chunk, at)
+      if (found !== undefined) return found
+    }
+  }
+  return result.nextOffset
+}
+
+function largeBatchMutexOf(budget: LoopBudget): Mutex {
+  if (!largeBatchMutexes.has(budget)) largeBatchMutexes.set(budget, new Mutex())
+  return largeBatchMutexes.get(budget)!
 }
 
 interface FoundRecord {
