@@ -1,11 +1,14 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
+import { Quota } from '@ottla/http/light'
 import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
 import type { SearchJob, SearchResult } from './batches.ts'
 import { JOB_TIMEOUT_MS, MAX_HEAP_MB, WORKER_CODE, type WorkerRequest, type WorkerResponse } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
 
 const CLOSED = 'The console has been closed'
+/** Fetching can be much faster than searching, and a single batch can have 100 MiB. */
+const JOB_QUOTA = { resource: 'fetched bytes to search', capacity: 256 * 1024 * 1024, exhaustedStatus: 429 }
 
 interface PendingJob {
   readonly resolve: (result: unknown) => void
@@ -18,6 +21,7 @@ export class SearchThread {
   readonly #clock: Clock
   readonly #registry: string | null
   readonly #pendingJobs = new Map<number, PendingJob>()
+  readonly #jobQuota = new Quota(JOB_QUOTA)
   #worker: Worker | null = null
   #lastId = 0
   #isClosed = false
@@ -28,15 +32,21 @@ export class SearchThread {
   }
 
   async run(job: SearchJob): Promise<SearchResult> {
-    return (await this.#send({ ...job, bytes: new Uint8Array(job.bytes) })) as SearchResult
+    return (await this.#sendBatches(job)) as SearchResult
   }
 
   async find(job: RecordJob): Promise<RecordResult> {
-    return (await this.#send({ ...job, bytes: new Uint8Array(job.bytes) })) as RecordResult
+    return (await this.#sendBatches(job)) as RecordResult
   }
 
   async encode(job: ValuesJob): Promise<ValuesResult> {
     return (await this.#send(job)) as ValuesResult
+  }
+
+  async #sendBatches(job: SearchJob | RecordJob): Promise<unknown> {
+    // Each user has their own thread.
+    const release = this.#jobQuota.acquire({ principal: '' }, job.bytes.length)
+    return await this.#send({ ...job, bytes: new Uint8Array(job.bytes) }).finally(release)
   }
 
   /** `job.bytes` is transferred to the thread, so it must be a copy. */
