@@ -1,7 +1,7 @@
 /**
  * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
  */
-export { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
+export { delegationTokenOption, parseJaas, ResponseBudget, unsupportedJaas } from '@ottla/net'
 export { bindingOf } from './admin/acls.ts'
 export { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from './admin/audit.ts'
 export { commitOffsets, committedOffsets } from './admin/committed.ts'

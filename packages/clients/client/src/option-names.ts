@@ -100,6 +100,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
   onUnsubscribedTopics: option.internal,
   isTraced: option.internal,
   onSkipped: option.internal,
+  responseBudget: option.internal,
 }
 
 export const RETRY_OPTIONS: OptionRules<RetryOptions> = {

@@ -1,10 +1,16 @@
 import { CpuQuota } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
+import { ResponseBudget } from '@ottla/client/internal'
 import { type Credentials, loginNameOf, principalOf } from '@ottla/http/auth'
 import type { HttpError } from '@ottla/http/light'
 import { RegistryClient } from '@ottla/schema'
 
 const REGISTRY_TTL_MS = 60_000
+/** Half of it fits the largest response. */
+const RESPONSE_BUDGET_BYTES = 256 * 1024 * 1024
+
+/** All logins of a principal share one CPU quota. */
+const responseBudgets = new WeakMap<CpuQuota, ResponseBudget>()
 
 /** The Kafka client, producer and registry client that all requests with the same credentials share. */
 export class Caller {
@@ -17,6 +23,8 @@ export class Caller {
   readonly kafka: Kafka
   /** The principal's share of the event loop. Work on records and request bodies runs through it. */
   readonly cpu: CpuQuota
+  /** The principal's memory for fetch responses in transit and in the buffers of consumers. */
+  readonly responseBudget: ResponseBudget
   /** Called once, when the cluster rejects the credentials, their lease expires, or the service stops. */
   readonly onEnd: Set<(reason: HttpError) => void> = new Set()
   /** The number of `hold` calls without a `release`. */
@@ -33,6 +41,8 @@ export class Caller {
     cpu: CpuQuota = new CpuQuota(kafka.engine.world.clock, Infinity),
   ) {
     this.cpu = cpu
+    this.responseBudget = responseBudgets.get(cpu) ?? new ResponseBudget(RESPONSE_BUDGET_BYTES)
+    responseBudgets.set(cpu, this.responseBudget)
     this.credentials = credentials
     this.principal = credentials === null ? '' : principalOf(credentials)
     const loginName = credentials === null ? '' : loginNameOf(credentials)

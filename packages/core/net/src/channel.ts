@@ -17,6 +17,7 @@ import {
 import { type AnyMessageType, errorInfo, type RequestType } from '@ottla/protocol'
 import type { ReadBuffer } from './frame-reader.ts'
 import { type Exchange, PeerConnection } from './peer-connection.ts'
+import type { ResponseBudget } from './response-budget.ts'
 import { WrongNodeDetector } from './wrong-node.ts'
 
 /** See `ChannelOptions.authenticate`. */
@@ -76,6 +77,8 @@ export interface ChannelRequestOptions {
    * resolves, even if the call was aborted. Release the buffer when the bytes of the response are no longer needed.
    */
   readonly borrow?: (buffer: PooledBuffer) => void
+  /** The response is not read from the socket until this budget has room. The wait counts toward the timeout. */
+  readonly responseBudget?: ResponseBudget | null
   /** The highest version to use, for callers that do not support later ones. */
   readonly maxVersion?: number
 }
@@ -238,9 +241,10 @@ export class Channel {
   ): Promise<R> {
     const [version, message] = this.#resolveVersion(connection, type, body, options.maxVersion)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs
+    const { borrow, responseBudget } = options
     let response: R
     try {
-      response = await connection.request(type, type.response, version, message, timeoutMs, options.borrow)
+      response = await connection.request(type, type.response, version, message, timeoutMs, borrow, responseBudget)
     } catch (error) {
       this.#noteTimeout(error)
       throw error

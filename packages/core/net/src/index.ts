@@ -15,6 +15,7 @@ export {
 export { type Exchange, PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 export { type OutgoingResponse, RequestFrame } from './request-frame.ts'
 export { RequestMemory } from './request-memory.ts'
+export { ResponseBudget } from './response-budget.ts'
 export { authenticatorOf, saslExchange } from './sasl/authenticate.ts'
 export { AuthenticationError } from './sasl/error.ts'
 export { delegationTokenOption, parseJaas, unsupportedJaas } from './sasl/jaas.ts'

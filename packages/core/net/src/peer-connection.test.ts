@@ -1,4 +1,4 @@
-import { BufferPool, type NetworkError, type PooledBuffer, ZERO_UUID } from '@ottla/base'
+import { BufferPool, type NetworkError, type PooledBuffer, sleep, ZERO_UUID } from '@ottla/base'
 import {
   ApiKey,
   ApiVersionsRequestType,
@@ -14,7 +14,7 @@ import {
 } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { type Context, TestServer } from './connection.test-support.ts'
-import { PeerConnection, type RequestFrame } from './index.ts'
+import { PeerConnection, type RequestFrame, ResponseBudget } from './index.ts'
 
 async function connected(): Promise<{ server: TestServer; peer: PeerConnection }> {
   const server = await TestServer.start()
@@ -72,6 +72,25 @@ describe('peer connection', () => {
     const found = (await server.clock.drive(Promise.all(responses))).map((response) => response.clusterId)
     expect(found).toEqual(['v9', 'v12', 'v2', 'v13'])
     expect(peer.inFlight).toBe(0)
+  })
+
+  it.each(['completes', 'fails'])('delays a response beyond its budget, and releases it when it %s', async (end) => {
+    const { server, peer } = await connected()
+    server.handler.onRequest = (request) => {
+      const apiKeys = Array(100_000).fill({ apiKey: 0, minVersion: 0, maxVersion: 0, unknownTags: null })
+      respondWithVersions(request, 0, { apiKeys })
+    }
+    const budget = new ResponseBudget(1000)
+    budget.add(1000)
+    const type = ApiVersionsRequestType
+    const response = peer.request(type, type.response, 0, type.create({}), 30_000, null, budget).catch(() => null)
+    await server.clock.drive(sleep(server.clock, 5000))
+    expect(peer.inFlight).toBe(1)
+    budget.add(-1000)
+    expect(budget.isUnderPressure).toBe(true)
+    if (end === 'fails') peer.close()
+    expect((await server.clock.drive(response)) === null).toBe(end === 'fails')
+    expect(budget.isUnderPressure).toBe(false)
   })
 
   it('keeps the bytes of waiting requests when the peer reads slowly', async () => {

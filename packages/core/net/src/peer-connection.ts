@@ -23,6 +23,7 @@ import {
   writeRequestFrame,
 } from '@ottla/protocol'
 import { FrameReader, type FrameSink, ReadBuffer } from './frame-reader.ts'
+import type { ResponseBudget } from './response-budget.ts'
 
 export interface PeerConnectionOptions {
   readonly network: Network
@@ -70,6 +71,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   #failure: NetworkError | null = null
   #timer: Timer | null = null
   #timerAt = Infinity
+  /** Releases the budget of the response that is arriving. */
+  #releaseBudget: (() => void) | null = null
   #apiVersionRanges: ReadonlyMap<number, { readonly min: number; readonly max: number }> | null = null
   #features: ReadonlyMap<string, number> = new Map()
   #closeCallbacks: ((error: NetworkError | null) => void)[] = []
@@ -131,13 +134,14 @@ export class PeerConnection implements TransportOwner, FrameSink {
     body: Q,
     timeoutMs: number = this.#options.requestTimeoutMs ?? DEFAULT_REQUEST_TIMEOUT_MS,
     borrow: ((buffer: PooledBuffer) => void) | null = null,
+    budget: ResponseBudget | null = null,
   ): Promise<R> {
     const decode = (response: Buffer): R => {
       const reader = new Reader(response)
       readResponseHeader(reader, requestType.key, version)
       return responseType.read(reader, version)
     }
-    return this.#exchange(requestType, version, body, timeoutMs, decode, borrow)
+    return this.#exchange(requestType, version, body, timeoutMs, decode, borrow, budget)
   }
 
   /** Sends a request that gets no response: Produce with `acks=0`. */
@@ -222,7 +226,9 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return false
   }
 
-  admit(): boolean {
+  admit(bytes: Buffer, start: number): boolean {
+    const budget = this.#inFlightRequests[0]?.budget ?? null
+    if (budget !== null) this.#releaseBudget = budget.reserve(bytes.readInt32BE(start), this.transport)
     return true
   }
 
@@ -231,6 +237,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   onFrame(frame: Buffer, buffer: PooledBuffer | null): void {
+    this.#endResponse()
     const correlationId = frame.readInt32BE(0)
     const request = this.#inFlightRequests.shift()
     if (request === undefined || request.correlationId !== correlationId) {
@@ -278,6 +285,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     timeoutMs: number,
     decode: (response: Buffer) => R,
     borrow: ((buffer: PooledBuffer) => void) | null = null,
+    budget: ResponseBudget | null = null,
   ): Promise<R> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== null) throw this.#failure
@@ -288,6 +296,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
         correlationId,
         deadline,
         borrow,
+        budget,
         fail: (error) => {
           if (error instanceof NetworkError && error.code === 'ETIMEDOUT') report?.(null)
           reject(error)
@@ -356,6 +365,12 @@ export class PeerConnection implements TransportOwner, FrameSink {
     })
   }
 
+  #endResponse(): void {
+    const release = this.#releaseBudget
+    this.#releaseBudget = null
+    release?.()
+  }
+
   #disarm(): void {
     this.#timer?.cancel()
     this.#timer = null
@@ -367,6 +382,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     this.#failure = error
     this.#disarm()
     this.#reader.stop()
+    this.#endResponse()
     this.transport.destroy()
     for (const request of this.#inFlightRequests.splice(0)) request.fail(error)
     for (const run of this.#closeCallbacks.splice(0)) run(reportedError)
@@ -377,6 +393,7 @@ interface InFlightRequest {
   readonly correlationId: number
   readonly deadline: number
   readonly borrow: ((buffer: PooledBuffer) => void) | null
+  readonly budget: ResponseBudget | null
   onResponse(bytes: Buffer): void
   fail(error: Error): void
 }

@@ -1,8 +1,9 @@
 /** A few kilobytes in Kafka can decompress or decode to gigabytes. These tests measure what the gateway retains. */
+import { randomBytes } from 'node:crypto'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { Caller, ClientPool } from '@ottla/service-kit'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { type Answer, ask, basic, SECURED, setUp } from './gateways.test-support.ts'
 import { readAt } from './records/read.ts'
 import { recordJson } from './records/to-json.ts'
@@ -119,3 +120,31 @@ it('bounds the evicted batches that event streams wait to render', async () => {
     })
   })
 })
+
+it.each(['none', 'zstd'] as const)(
+  'bounds idle consumers of large batches with compression %s',
+  async (compression) => {
+    const { kafka, createConsumer } = await withBatches(1, [])
+    await kafka.admin().configs.change({ type: 'topic', name: 'a' }, { set: { 'max.message.bytes': '100000000' } })
+    // Brokers limit the compression ratio.
+    const values = Array.from({ length: 70 }, (_, at) => ({ value: at < 5 ? randomBytes(MIB) : Buffer.alloc(MIB) }))
+    await kafka
+      .producer({ compression, batchBytes: 90 * MIB, bufferBytes: 300 * MIB })
+      .sendBatch('a', [{ value: 'first' }, ...values])
+    using pause = vi.spyOn(Object.getPrototypeOf(kafka.consumer({})), 'pause')
+    const consumers: string[] = []
+    await expectBounded(async () => {
+      while (consumers.length < 16) {
+        consumers.push(await createConsumer())
+        await expect.poll(() => pause.mock.calls.length, { timeout: 30_000 }).toBeGreaterThan(0)
+        pause.mockClear()
+      }
+    })
+    const offsets: number[] = []
+    while (offsets.length < 3) {
+      const { json } = await ask(`GET ${consumers.at(-1)}/records?timeout=30000&max_bytes=1`, undefined, ADMIN)
+      offsets.push(...(json as unknown as { offset: number }[]).map(({ offset }) => offset))
+    }
+    expect(offsets).toEqual([0, 1, 2])
+  },
+)

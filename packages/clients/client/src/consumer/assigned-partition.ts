@@ -157,6 +157,10 @@ export class AssignedPartition {
     return this.#bufferedBytes
   }
 
+  get openBatchBytes(): number {
+    return this.#reader.openBatchBytes
+  }
+
   /** True if there may be records for the application. */
   get hasRecords(): boolean {
     return this.#chunks.length > 0 || this.#requeued.length > 0

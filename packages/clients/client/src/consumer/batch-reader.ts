@@ -79,6 +79,11 @@ export class BatchReader {
     return this.#batchEnd
   }
 
+  /** The memory that a partly read batch retains, or 0. */
+  get openBatchBytes(): number {
+    return this.#isBatchOpen ? this.#cursor.bytes.length : 0
+  }
+
   /** True if the list of the last `read` has reached its memory limit. */
   get isListFull(): boolean {
     return this.#listBytes >= MAX_LIST_BYTES

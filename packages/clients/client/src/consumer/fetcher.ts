@@ -11,6 +11,7 @@ import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
+import { BufferAccount } from './buffer-account.ts'
 import { FetchSession, type FetchTarget } from './fetch-session.ts'
 import type { FetchSettings, PositionReset } from './options.ts'
 import { resolveOffsets } from './start-offsets.ts'
@@ -54,6 +55,7 @@ export class Fetcher {
   /** Each partition's nonzero contribution to `#bufferedBytes`. */
   readonly #buffered = new Map<AssignedPartition, number>()
   #bufferedBytes = 0
+  readonly #account: BufferAccount | null
   /** A partition is fetched while it has fewer buffered bytes than this. */
   #prefetchBytes = 0
   readonly #onChange: () => void
@@ -69,6 +71,7 @@ export class Fetcher {
   constructor(engine: Engine, settings: FetchSettings, onChange: () => void) {
     this.#engine = engine
     this.#settings = settings
+    this.#account = settings.responseBudget && new BufferAccount(settings.responseBudget)
     this.#onChange = onChange
   }
 
@@ -112,6 +115,9 @@ export class Fetcher {
     if (partition.start === null) this.#unpositioned.delete(partition)
     else this.#unpositioned.add(partition)
     this.#setBufferedBytes(partition, partition.bufferedBytes)
+    if (this.#account === null) return
+    this.#account.update(partition)
+    if (partition.paused) this.wake()
   }
 
   #untrack(key: string): void {
@@ -122,6 +128,7 @@ export class Fetcher {
     partition.fetchGeneration++
     for (const set of [this.#ready, this.#unpositioned, this.#toResolve]) set.delete(partition)
     this.#setBufferedBytes(partition, 0)
+    this.#account?.release(partition)
     this.#removeFromSession(partition)
   }
 
@@ -168,6 +175,7 @@ export class Fetcher {
     this.#timer?.cancel()
     this.#engine.closeLane(this.#settings.lane)
     this.#engine.closeLane(this.#urgentLane)
+    this.#account?.close()
   }
 
   get #urgentLane(): string {
@@ -192,6 +200,7 @@ export class Fetcher {
   }
 
   #run(): void {
+    if (this.#account !== null) for (const partition of this.#dirty) this.#account.trim(partition)
     const now = this.#engine.world.clock.monotonic()
     const { bufferBytes, maxPartitionFetchBytes, fetchMaxBytes } = this.#settings
     const freeBytes = bufferBytes - this.#bufferedBytes
@@ -312,15 +321,17 @@ export class Fetcher {
   async #send(id: number, source: BrokerFetchState, session: FetchSession, maxBytes: number): Promise<void> {
     const immediate = session === source.immediate
     const body = session.request(maxBytes, immediate)
-    const { lane, fetchMaxWaitMs } = this.#settings
+    const { lane, fetchMaxWaitMs, responseBudget } = this.#settings
     const { requestTimeoutMs = 30_000 } = this.#engine.options
     try {
       const response = await this.#engine.attempt(FetchRequestType, body, broker(id), {
         ...session.versionLimit,
         lane: immediate ? this.#urgentLane : lane,
         timeoutMs: requestTimeoutMs + fetchMaxWaitMs,
+        responseBudget,
         errorOf: () => ErrorCode.NONE,
       })
+      if (this.#closed) return
       if (session.accept(response)) this.#handleResponse(response, session)
     } catch (error) {
       if (this.#closed) return

@@ -1,3 +1,4 @@
+import type { ResponseBudget } from '@ottla/net'
 import type { Topic } from '../topic.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import type { GroupOptions } from './group/options.ts'
@@ -41,6 +42,8 @@ export interface FetchOptions {
    * MiB.
    */
   readonly bufferBytes?: number
+  /** @internal A memory limit that several consumers share. Unlike `bufferBytes`, it also bounds large batches. */
+  readonly responseBudget?: ResponseBudget | null
   /** Checks the checksums of all batches. Default true. */
   readonly checkCrcs?: boolean
   /** A record with more headers is an error. Default and maximum: 65,536. */
@@ -97,6 +100,7 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
     fetchMaxBytes: options.fetchMaxBytes ?? 16 * 1024 * 1024,
     maxPartitionFetchBytes: options.maxPartitionFetchBytes ?? 1024 * 1024,
     bufferBytes: options.bufferBytes ?? 64 * 1024 * 1024,
+    responseBudget: options.responseBudget ?? null,
     checkCrcs: options.checkCrcs ?? true,
     maxHeaders: options.maxHeaders ?? Infinity,
     onPositionReset: options.onPositionReset ?? null,

@@ -109,6 +109,7 @@ export class Feed {
       autoOffsetReset: 'none',
       fetchMaxBytes: MIB,
       bufferBytes: 4 * MIB,
+      responseBudget: this.#caller.responseBudget,
       isTraced: false,
       onPositionReset: ({ topic, partition, reason }) => {
         if (reason === 'recreated') throw topicRecreatedError(topic)

@@ -22,6 +22,7 @@ import {
   ShareFetchRequestType,
   type ShareFetchResponse,
   type ShareFetchResponsePartitionData,
+  toSingleBuffer,
 } from '@ottla/protocol'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
@@ -232,7 +233,7 @@ const EXPIRED_RECEIPT_ERRORS: readonly number[] = [
 
 /** Without records, resolves to the error of a partition that cannot be read, or to null. */
 async function fetchFrom(
-  { kafka: { engine }, cpu }: Caller,
+  { kafka: { engine }, cpu, responseBudget }: Caller,
   { brokerId, memberId, topic }: { readonly brokerId: number; readonly memberId: Uuid; readonly topic: TopicInfo },
   { group: groupId, maxRecords, waitMs, reserve }: ReceiveOptions,
 ): Promise<Received | GatewayError | null> {
@@ -258,7 +259,7 @@ async function fetchFrom(
   })
   let response: ShareFetchResponse
   try {
-    response = await engine.attempt(ShareFetchRequestType, body, broker(brokerId), { lane: memberId })
+    response = await engine.attempt(ShareFetchRequestType, body, broker(brokerId), { lane: memberId, responseBudget })
   } catch (error) {
     // The other brokers may have records.
     if (error instanceof KafkaError && error.code === 'NETWORK_EXCEPTION' && error.retriable) return null
@@ -276,8 +277,11 @@ async function fetchFrom(
     reserve(sizeOfRecords(detached))
     for (const [at, record] of detached.entries()) records.push({ ...views[at]!, record })
   }
+  const fetched = response.responses[0]?.partitions ?? []
+  // The response stays in memory while the receive waits for CPU time.
+  reserve(fetched.reduce((sum, data) => sum + toSingleBuffer(data.records ?? []).length, 0))
   let unreadable: GatewayError | null = null
-  for (const data of response.responses[0]?.partitions ?? []) {
+  for (const data of fetched) {
     const { errorCode, errorMessage } = data
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       throw brokerError(errorCode, errorMessage, { request: 'ShareFetch', topic: topic.name })

@@ -28,19 +28,18 @@ export interface ReadOptions {
  * offset after the end, or with a KafkaError.
  */
 export async function readAt(
-  { kafka, cpu }: Caller,
+  { kafka, cpu, responseBudget }: Caller,
   location: TopicPartition,
   offset: number,
   maxBytes: number,
   { reserve = () => {}, isCancelled }: ReadOptions = {},
 ): Promise<ReadResult> {
   const { topic, partition } = location
-  const fetched = await fetchBatches(kafka.engine, location, offset, maxBytes, { isCommitted: true }).catch(
-    (error: unknown) => {
-      if (error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE') return null
-      throw error
-    },
-  )
+  const options = { isCommitted: true, responseBudget }
+  const fetched = await fetchBatches(kafka.engine, location, offset, maxBytes, options).catch((error: unknown) => {
+    if (error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE') return null
+    throw error
+  })
   if (fetched === null) {
     const [start] = await kafka.admin().offsets.list({ topic, partition }, 'start')
     if (offset < start!.offset) return { records: [], next: start!.offset, gap: 'the records were deleted' }

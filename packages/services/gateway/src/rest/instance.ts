@@ -187,7 +187,7 @@ export class Instance {
         this.#dropPrefetched(key)
       }
       if (this.#failure !== null && taken.length === 0) throw this.#failure
-      this.#consumer.resume(this.assignment)
+      if (this.#failure === null) this.#consumer.resume(this.assignment)
       const leftMs = untilMs - this.#clock.monotonic()
       if (leftMs <= 0 || isDisconnected() || (taken.length > 0 && bytes >= this.settings.minBytes)) return taken
       await settledWithin(this.#clock, Math.min(leftMs, 500), new Promise<void>((resolve) => (this.#wake = resolve)))
@@ -261,6 +261,7 @@ export class Instance {
       autoOffsetReset: this.settings.autoOffsetReset,
       fetchMaxBytes: MIB,
       bufferBytes: 2 * MIB,
+      responseBudget: this.caller.responseBudget,
       isTraced: false,
       onPartitionsAssigned,
       onPartitionsRevoked: forget,
@@ -294,6 +295,8 @@ export class Instance {
       })
       .catch((error: unknown) => {
         if (this.#consumer === consumer) this.#failure = error as Error
+        // Otherwise its buffers would hold the user's response budget until the instance is deleted.
+        consumer.pause()
         this.#wake?.()
       })
   }
