@@ -6,7 +6,7 @@ import { parse, parseScript } from './language/statements.ts'
 import type { Create, Value } from './language/syntax.ts'
 import { planQuery } from './plan/query.ts'
 import type { JsonObject, Row } from './plan/row.ts'
-import { columnsOf } from './run/inputs.ts'
+import { ColumnSample } from './run/inputs.ts'
 import { LocalTopology, localRows } from './run/local-topology.ts'
 import { ResultTable } from './run/result-table.ts'
 import { coerceFields } from './types/coerce.ts'
@@ -65,7 +65,11 @@ export async function ask(query: string, topics: Readonly<Record<string, readonl
       name,
       { id: `${offset}`, key: [`${offset}`], value, time: START + offset * 60_000, partition: 0, offset },
     ])
-  const sourceOf = (name: string): Source => undeclaredSource(name, columnsOf(topics[name]!))
+  const sourceOf = (name: string): Source => {
+    const sample = new ColumnSample()
+    for (const value of topics[name]!) sample.add(value)
+    return undeclaredSource(name, sample.columns)
+  }
   return (await run(query, sourceOf, (names) => names.toReversed().flatMap(rowsOf))).rows
 }
 

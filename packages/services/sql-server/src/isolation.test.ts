@@ -204,6 +204,21 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     await expect.poll(async () => (await queriesOf(sql))[0]!.state, SOON).toBe('ERROR')
   })
 
+  it('a query that a foreign tagged schema has stopped resumes once its topic has a subject', async () => {
+    const { sql, kafka, registry } = await withBob([])
+    const register = async (subject: string, tags: object = {}): Promise<number> => {
+      const schema = { type: 'record', name: 'P', fields: [{ name: 'text', type: 'string', ...tags }] }
+      return (await registry.register(subject, 'AVRO', JSON.stringify(schema), true)).id
+    }
+    const ids = [await register('scratch-value', { 'confluent:tags': ['PII'] }), await register('P')]
+    await sql.execute(declare('pay', 'payments').replace('json', 'avro'))
+    await sql.execute("create stream copy with (value_format = 'json') as select * from pay")
+    for (const id of ids) await kafka.producer().send('payments', { key: 'k', value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
+    await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('tagged fields')
+    await register('payments-value')
+    await expect.poll(() => rowsOf(sql, 'select * from copy'), SOON).toEqual([{ TEXT: 'a' }])
+  })
+
   it('a query that cannot decrypt a RecordNameStrategy topic fails instead of skipping its records', async () => {
     const { sql, kafka, registry } = await withBob([])
     const schema = JSON.stringify({ type: 'record', name: 'Payment', fields: [{ name: 'text', type: 'string' }] })

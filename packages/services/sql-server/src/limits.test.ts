@@ -96,3 +96,22 @@ it('a throttled persistent query processes every record', { tags: 'long', timeou
   await expect.poll(() => rowsOf(sql, 'select * from slow'), SOON).toHaveLength(30)
   expect(await queriesOf(sql)).toMatchObject([{ error: null, problems: [] }])
 })
+
+it('infers columns without retaining the sampled values', { tags: 'long' }, async () => {
+  const { sql, kafka } = await setUp({ topics: [{ name: 'a', partitions: 4 }] })
+  const producer = kafka.producer({ compression: 'zstd' })
+  const value = Buffer.from(JSON.stringify({ n: 1, text: `€${'x'.repeat(3_000_000)}` }))
+  for (let at = 0; at < 200; at++) await producer.send('a', { value, partition: at % 4 })
+  let peakBytes = 0
+  const timer = setInterval(() => (peakBytes = Math.max(peakBytes, process.memoryUsage().heapUsed)), 10)
+  onTestFinished(() => clearInterval(timer))
+  expect(await rowsOf(sql, 'select n from a limit 1')).toEqual([{ n: 1 }])
+  expect(peakBytes).toBeLessThan(800_000_000)
+})
+
+it('refuses to infer columns from too many field names', async () => {
+  const { sql, kafka } = await setUp({ topics: ['a'] })
+  const producer = kafka.producer({ compression: 'zstd' })
+  for (let n = 0; n < 20; n++) await producer.send('a', { value: JSON.stringify({ n, [n + 'x'.repeat(1e6)]: 1 }) })
+  await expect(rowsOf(sql, 'select n from a')).rejects.toThrow('too many fields')
+})

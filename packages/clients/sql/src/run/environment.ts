@@ -1,6 +1,7 @@
 import { type CpuQuota } from '@ottla/base'
 import { SQL_PREFIX } from '@ottla/base/system-topics'
 import type { Kafka, Producer } from '@ottla/client'
+import type { ResponseBudget } from '@ottla/client/internal'
 import type { Mask, RegistryClient } from '@ottla/schema'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { SqlError } from '../errors.ts'
@@ -25,6 +26,8 @@ export interface Environment {
   readonly cacheBytes?: number | undefined
   /** The user's share of a process that serves several users. */
   readonly cpu?: CpuQuota | undefined
+  /** @internal The user's memory for fetch responses in such a process. */
+  readonly responseBudget?: ResponseBudget | null
   /** Called for each masked key or value. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
   /** Gets each skipped record and each failed expression, as ksqlDB's processing log does. */

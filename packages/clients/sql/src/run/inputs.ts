@@ -1,15 +1,16 @@
 /** Finds the sources of a query. The columns of an undeclared topic come from its last records. */
-import type { Kafka } from '@ottla/client'
+import type { ConsumerRecord } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import type { Catalog } from '../catalog/catalog.ts'
 import { ambiguousName, type Column, isTyped, type Source, undeclaredSource } from '../catalog/source.ts'
 import type { Select, Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
-import { inferType, refineType } from '../types/infer.ts'
+import { refineType, TypeInference } from '../types/infer.ts'
 import { ANY, type SqlType } from '../types/type.ts'
 import type { Environment } from './environment.ts'
 import { type Bounds, boundsOf } from './history.ts'
 import type { RecordReader } from './records.ts'
+import { TimeSlice } from './time-slice.ts'
 
 /** The number of records per partition from which columns are inferred. */
 const SAMPLE_SIZE = 50
@@ -24,7 +25,7 @@ export interface Inputs {
 export async function resolveInputs(
   { from, joins }: Pick<Select, 'from' | 'joins'>,
   catalog: Catalog,
-  { kafka }: Environment,
+  environment: Environment,
   readerFor: (topics: readonly string[]) => Promise<RecordReader>,
 ): Promise<Inputs> {
   const names = [from, ...joins.map(({ source }) => source)]
@@ -33,9 +34,9 @@ export async function resolveInputs(
     if (known[at]!.conflicts?.includes(name.text) === true) throw ambiguousName(name.text, known[at]!)
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
   for (const [at, source] of known.entries()) {
-    const bounds = await boundsOf(kafka, source.topic)
+    const bounds = await boundsOf(environment.kafka, source.topic)
     // For a declared source, this only checks early for classified fields.
-    const columns = await sampleColumns(kafka, source, bounds, inputs.reader)
+    const columns = await sampleColumns(environment, source, bounds, inputs.reader)
     const kind = names[at]!.isTable ? 'table' : source.kind
     inputs.sources.push({ ...source, kind, columns: source.columns.length > 0 ? source.columns : columns })
     inputs.bounds.push(bounds)
@@ -44,7 +45,7 @@ export async function resolveInputs(
 }
 
 async function sampleColumns(
-  kafka: Kafka,
+  { kafka, cpu, responseBudget = null }: Environment,
   source: Source,
   { starts, ends }: Bounds,
   reader: RecordReader,
@@ -59,22 +60,38 @@ async function sampleColumns(
     from: Math.max(starts[at]!.offset, offset - SAMPLE_SIZE),
     to: offset,
   }))
-  const values: Value[] = []
-  const schemas = new Set<SqlType>()
-  await readRanges(kafka, ranges, async (records) => {
+  const sample = new ColumnSample()
+  const timeSlice = new TimeSlice(kafka.engine.world.clock, cpu)
+  // A decoded value can be far larger than its record, so none is held during a pause.
+  const add = (value: Value): void => (cpu === undefined ? sample.add(value) : cpu.measure(() => sample.add(value)))
+  const addRecords = async (records: readonly ConsumerRecord[]): Promise<null> => {
     for (const { topic, value, headers } of records) {
       if (value === null) continue
-      values.push(await reader.value(topic, value, headers))
-      schemas.add(await reader.schemaType(value, headers))
+      await reader.value(topic, value, headers).then(add)
+      sample.schemas.add(await reader.schemaType(value, headers))
+      if (timeSlice.isOver) await timeSlice.pause()
     }
     return null
-  })
-  return columnsOf(values, [...schemas])
+  }
+  await readRanges(kafka, ranges, addRecords, { responseBudget })
+  return sample.columns
 }
 
-/** Infers columns from sampled values. `schemas` holds the types of their writer schemas. */
-export function columnsOf(values: readonly Value[], schemas: readonly SqlType[] = []): Column[] {
-  const type = refineType(inferType(values.filter(isObject)), schemas)
-  if (type.kind === 'STRUCT') return type.fields.map((field) => ({ ...field, role: 'value' }))
-  return values.some((value) => value !== null) ? [{ name: '_value', type: ANY, role: 'value' }] : []
+/** Infers columns from sampled values. */
+export class ColumnSample {
+  /** The types of the values' writer schemas. */
+  readonly schemas: Set<SqlType> = new Set()
+  readonly #objects = new TypeInference()
+  #hasValue = false
+
+  add(value: Value): void {
+    this.#hasValue ||= value !== null
+    if (isObject(value)) this.#objects.add(value)
+  }
+
+  get columns(): Column[] {
+    const type = refineType(this.#objects.type, [...this.schemas])
+    if (type.kind === 'STRUCT') return type.fields.map((field) => ({ ...field, role: 'value' }))
+    return this.#hasValue ? [{ name: '_value', type: ANY, role: 'value' }] : []
+  }
 }

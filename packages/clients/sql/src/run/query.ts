@@ -144,9 +144,14 @@ export class Query {
 
   /** Ends at the limit of the query, or on abort. Rejects with SqlError if a record does not fit the query. */
   async run(view: View, signal: AbortSignal): Promise<void> {
-    const { kafka } = this.#environment
+    const { kafka, responseBudget = null } = this.#environment
     const { sources, bounds } = this.#inputs
-    const readOptions: ReadOptions = { signal, isolationLevel: 'read_committed', ...(this.#onMemory && SMALL_FETCHES) }
+    const readOptions: ReadOptions = {
+      signal,
+      responseBudget,
+      isolationLevel: 'read_committed',
+      ...(this.#onMemory && SMALL_FETCHES),
+    }
     this.#signal = signal
     const all = sources.map((_, at) => at).toReversed()
     // Load the table sides first, or existing records would find no match.

@@ -1,3 +1,4 @@
+import { SqlError } from '../errors.ts'
 import { isNumber } from '../functions/numbers.ts'
 import { Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
@@ -18,33 +19,82 @@ import {
 } from './type.ts'
 
 const MAX_DEPTH = 50
+const MAX_SHAPE_BYTES = 32 * 1024 * 1024
+/** The estimated memory of a `Shape`. */
+const SHAPE_BYTES = 200
 
-/** The type of sampled values. All numbers are exact decimals, because a later one may have a fraction. */
-export function inferType(samples: readonly Value[], depth = 0): SqlType {
-  const values = samples.filter((value) => value !== null)
-  const [first] = values
-  if (first === undefined || depth > MAX_DEPTH) return ANY
-  if (values.every(isNumber)) return NUMBER
-  if (values.every((value) => typeof value === 'string')) return STRING
-  if (values.every((value) => typeof value === 'boolean')) return BOOLEAN
-  if (values.every((value) => Buffer.isBuffer(value))) return BYTES
-  if (values.every((value) => value instanceof Time)) return { kind: values[0]!.kind.toUpperCase() as 'TIME' }
-  if (values.every((value) => Array.isArray(value))) return arrayOf(inferType(values.flat() as Value[], depth + 1))
-  if (!values.every(isObject)) return ANY
-  const fields = Map.groupBy(
-    values.flatMap((value) => Object.entries(value)),
-    ([name]) => name,
-  )
-  if (fields.size === 0) return ANY
-  return structOf(
-    Array.from(fields, ([name, all]) => ({
-      name,
-      type: inferType(
-        all.map(([, value]) => value),
-        depth + 1,
-      ),
-    })),
-  )
+/** What the values at one path have in common. */
+interface Shape {
+  /** null until a value is not null, and `ANY` once they disagree. */
+  type: SqlType | 'array' | 'object' | null
+  /** The fields of objects. The items of arrays have the empty name. */
+  children: Map<string, Shape> | null
+}
+
+/**
+ * Infers the type of sampled values without retaining them. All numbers are exact decimals, because a later one may
+ * have a fraction.
+ */
+export class TypeInference {
+  readonly #root: Shape = { type: null, children: null }
+  #bytes = 0
+
+  get type(): SqlType {
+    return typeOfShape(this.#root)
+  }
+
+  /** Throws SqlError if the values have too many distinct fields. */
+  add(value: Value): void {
+    this.#merge(this.#root, value, 0)
+  }
+
+  #merge(shape: Shape, value: Value, depth: number): void {
+    if (value === null || depth > MAX_DEPTH) return
+    const type = shallowTypeOf(value)
+    shape.type ??= type
+    if (familyOf(shape.type) !== familyOf(type)) shape.type = ANY
+    else if (Array.isArray(value)) {
+      const items = this.#childOf(shape, '')
+      for (const item of value as Value[]) this.#merge(items, item, depth + 1)
+    } else if (isObject(value)) {
+      for (const name of Object.keys(value)) this.#merge(this.#childOf(shape, name), value[name]!, depth + 1)
+    }
+  }
+
+  #childOf(parent: Shape, name: string): Shape {
+    parent.children ??= new Map()
+    const known = parent.children.get(name)
+    if (known !== undefined) return known
+    this.#bytes += SHAPE_BYTES + 2 * name.length
+    if (this.#bytes > MAX_SHAPE_BYTES)
+      throw new SqlError('the records have too many fields to infer columns. Declare them with "create stream"')
+    const child: Shape = { type: null, children: null }
+    parent.children.set(name, child)
+    return child
+  }
+}
+
+function shallowTypeOf(value: Value): NonNullable<Shape['type']> {
+  if (isNumber(value)) return NUMBER
+  if (typeof value === 'string') return STRING
+  if (typeof value === 'boolean') return BOOLEAN
+  if (Buffer.isBuffer(value)) return BYTES
+  if (value instanceof Time) return { kind: value.kind.toUpperCase() as 'TIME' }
+  if (Array.isArray(value)) return 'array'
+  return isObject(value) ? 'object' : ANY
+}
+
+/** Temporal values of different kinds get the type of the first. */
+function familyOf(type: NonNullable<Shape['type']>): string {
+  if (typeof type === 'string') return type
+  return type.kind === 'DATE' || type.kind === 'TIMESTAMP' ? 'TIME' : type.kind
+}
+
+function typeOfShape({ type, children }: Shape): SqlType {
+  if (typeof type !== 'string') return type ?? ANY
+  if (children === null) return ANY
+  if (type === 'array') return arrayOf(typeOfShape(children.get('')!))
+  return structOf(Array.from(children, ([name, child]) => ({ name, type: typeOfShape(child) })))
 }
 
 /** A number gets its exact type if the schemas of all samples agree on one. */

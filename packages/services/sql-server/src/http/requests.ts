@@ -29,6 +29,7 @@ export async function withCall<T>(c: SqlContext, server: SqlServer, work: (call:
         kafka,
         registry: registry!,
         producer,
+        responseBudget: caller.responseBudget,
         cpu: server.cpuOf(caller.principal),
         runner: server.options.kafka,
         onProblem: () => {},
