@@ -77,8 +77,8 @@ describe('peer connection', () => {
   it.each(['completes', 'fails'])('delays a response beyond its budget, and releases it when it %s', async (end) => {
     const { server, peer } = await connected()
     server.handler.onRequest = (request) => {
-      const apiKeys = Array(100_000).fill({ apiKey: 0, minVersion: 0, maxVersion: 0, unknownTags: null })
-      respondWithVersions(request, 0, { apiKeys })
+      const range = { apiKey: 0, minVersion: 0, maxVersion: 0, unknownTags: null }
+      respondWithVersions(request, 0, { apiKeys: Array.from({ length: 100_000 }, () => range) })
     }
     const budget = new ResponseBudget(1000)
     budget.add(1000)

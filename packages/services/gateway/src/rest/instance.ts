@@ -186,8 +186,8 @@ export class Instance {
         }
         this.#dropPrefetched(key)
       }
-      if (this.#failure !== null && taken.length === 0) throw this.#failure
       if (this.#failure === null) this.#consumer.resume(this.assignment)
+      else if (taken.length === 0) throw this.#failure
       const leftMs = untilMs - this.#clock.monotonic()
       if (leftMs <= 0 || isDisconnected() || (taken.length > 0 && bytes >= this.settings.minBytes)) return taken
       await settledWithin(this.#clock, Math.min(leftMs, 500), new Promise<void>((resolve) => (this.#wake = resolve)))
