@@ -73,8 +73,9 @@ for (let seed = first; seed < first + count; seed++) {
     await node.stop()
     process.exit(1)
   }
-  if (!(await node.isGatewayIntact())) {
-    console.log(`seed ${seed}: a service has exited or hangs after ${description}`)
+  const failure = await node.serviceFailure()
+  if (failure !== null) {
+    console.log(`seed ${seed}: after ${description}, ${failure}`)
     await node.stop()
     process.exit(1)
   }

@@ -75,12 +75,18 @@ export class WatchedNode {
     return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.#child.process.pid}/status`, 'utf8'))![1]) / 1024
   }
 
-  /** False if a standalone service has exited, or if the gateway hangs or has lost its consumer in a restart. */
-  async isGatewayIntact(): Promise<boolean> {
+  /** Says if a standalone service has exited, or if the gateway hangs or has lost its consumer. Otherwise null. */
+  async serviceFailure(): Promise<string | null> {
+    const exited = this.#standalone.find((child) => child.ended())
+    if (exited !== undefined) return `a standalone service has exited\n${exited.output().slice(-2000)}`
     const url = `${this.target.gateway}/consumers/quiet/instances/quiet/subscription`
-    const response = await fetch(url, { signal: AbortSignal.timeout(START_MS) }).catch(() => null)
-    await response?.arrayBuffer()
-    return response?.ok === true && !this.#standalone.some((child) => child.ended())
+    try {
+      const response = await fetch(url, { signal: AbortSignal.timeout(START_MS) })
+      const body = await response.text()
+      return response.ok ? null : `the gateway responds with ${response.status} ${body}`
+    } catch (error) {
+      return `the gateway does not respond: ${String((error as Error).cause ?? error)}`
+    }
   }
 
   take(): Worst {
