@@ -296,7 +296,8 @@ export class Broker implements MetadataPublisher {
     const { metadata, replicas } = this
     try {
       if (delta.configs !== null) {
-        for (const topic of metadata.invalidateTopicConfigs()) {
+        const changed = Array.from(delta.configs.changes.values(), ({ resource }) => resource)
+        for (const topic of metadata.invalidateTopicConfigs(changed)) {
           // A deleted topic has lost its configs, but its logs must not fall back to the defaults while they are
           // served.
           if (metadata.newest.topics.topic(topic) !== undefined) await replicas.logs.updateConfig(topic)

@@ -168,8 +168,10 @@ export class PartitionLog {
     this.#appender.drawJitter()
     log.flushTimer?.cancel()
     log.flushTimer = null
-    if (log.state === 'online') this.#writer.schedule()
+    // Waking an idle log would write its deferred epoch file, and a broker-wide change wakes thousands at once.
+    if (log.state === 'online' && log.recoveryPoint < log.endOffset) this.#writer.schedule()
   }
+
   get state(): LogState {
     return this.#log.state
   }

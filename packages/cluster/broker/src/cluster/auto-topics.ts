@@ -68,7 +68,11 @@ export class AutoTopics {
 
   /** Resolves when clients can see the topics, when creating them has failed, or after `MAX_REQUEST_WAIT_MS`. */
   async create(names: readonly string[], cause: TriggeringCall = null): Promise<void> {
-    this.#start(names, (name) => this.#toCreatableTopic(name), cause)
+    const describe = (name: string): NewTopic => this.#toCreatableTopic(name)
+    // All clients wait for the same creation, so one client's quota must not delay an internal topic.
+    const internalNames = names.filter((name) => INTERNAL_TOPICS.has(name))
+    this.#start(internalNames, describe, null)
+    this.#start(names, describe, cause)
     await settledWithin(
       this.#options.clock,
       MAX_REQUEST_WAIT_MS,

@@ -99,9 +99,11 @@ export class MetadataView {
   }
 
   /** Call this when configs have changed. Returns the topics that may still use old configs. */
-  invalidateTopicConfigs(): string[] {
-    const topics = [...this.#topicConfigs.keys()]
-    this.#topicConfigs.clear()
+  invalidateTopicConfigs(changed: readonly { readonly type: number; readonly name: string }[]): string[] {
+    const topics = changed.some(({ type }) => type === ConfigResourceType.BROKER)
+      ? [...this.#topicConfigs.keys()]
+      : changed.filter(({ type }) => type === ConfigResourceType.TOPIC).map(({ name }) => name)
+    for (const topic of topics) this.#topicConfigs.delete(topic)
     return topics
   }
 

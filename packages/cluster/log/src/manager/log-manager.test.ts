@@ -21,6 +21,19 @@ import { LogManager } from './log-manager.ts'
 const text = (world: TestWorld, name: string): string | undefined => world.sim.peek(`/logs/${name}`)?.toString()
 
 describe('log manager', () => {
+  it('does not write to an idle log when its config changes', async () => {
+    const world = makeWorld()
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
+    const log = await world.clock.drive(manager.create('orders', 0, randomUuid(world.random)))
+    log.assignLeaderEpoch(7)
+    await world.clock.settle()
+    const before = text(world, 'orders-0/leader-epoch-checkpoint')
+    await world.clock.drive(manager.updateConfig('orders'))
+    await world.clock.settle()
+    expect(text(world, 'orders-0/leader-epoch-checkpoint')).toBe(before)
+  })
+
   it('closes a bounded number of logs at a time', async () => {
     const world = makeWorld()
     await formatLogDirs(world)

@@ -80,6 +80,8 @@ export class LogManager {
   readonly limits: SharedLimits
   readonly flushMarkers: FlushMarkers
   readonly #options: LogManagerOptions
+  /** Each directory has its own read permits, so that a hung disk cannot block reads from the others. */
+  readonly #dirLimits: ReadonlyMap<LogDir, SharedLimits>
   readonly #logs: CurrentLogs
   readonly #checkpoints: OffsetCheckpoints
   readonly #scheduler: Scheduler
@@ -105,8 +107,10 @@ export class LogManager {
       flushPermits: new Semaphore(options.concurrentFlushes ?? DEFAULT_CONCURRENT_FLUSHES),
       tailBudget: new TailBudget(options.tailBytes ?? DEFAULT_TAIL_BYTES, { reusesChunks: true }),
       readBuffers: createReadBufferPool(),
-      wholeBatchPermits: createWholeBatchPermits(),
     }
+    this.#dirLimits = new Map(
+      this.dirs.map((dir) => [dir, { ...this.limits, wholeBatchPermits: createWholeBatchPermits() }]),
+    )
     const onFailure = (dir: LogDir, error: Error): void => this.#dirFailed(dir, error)
     this.#logs = new CurrentLogs(world.metrics)
     this.#checkpoints = new OffsetCheckpoints(this.#logs, onFailure)
@@ -496,7 +500,7 @@ export class LogManager {
       partition,
       config: this.#options.configFor(topic),
       world: this.#options.world,
-      shared: this.limits,
+      shared: this.#dirLimits.get(dir)!,
       spaceGuard: this.#spaceGuards.get(dir)!,
       wal: this.#wals.get(dir)!,
       onFailure: (error) => this.#dirFailed(dir, error),

@@ -7,7 +7,8 @@ import {
   DeleteTopicsRequestType,
   ErrorCode,
 } from '@ottla/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { createTopics } from '../lifecycle/create-topics.ts'
 import { SimMachine } from '../node.test-support.ts'
 
 const { NONE, POLICY_VIOLATION } = ErrorCode
@@ -56,5 +57,17 @@ it('creates internal topics while a client floods a full broker with new topics'
   await machine.clock.drive(Promise.all([autoTopics.create(names, client), autoTopics.create(['__consumer_offsets'])]))
   expect(metadata.image.topics.names()).toContain('__consumer_offsets')
   expect(metadata.image.topics.names()).toHaveLength(11)
+  await machine.clock.drive(node.stop())
+})
+
+it('reconfigures only the logs of the changed topic', async () => {
+  const machine = new SimMachine(3)
+  const node = await machine.clock.drive(machine.start())
+  await machine.clock.drive(createTopics(node.broker, [{ name: 'idle', partitions: 1 }]))
+  const updateConfig = vi.spyOn(node.broker.replicas.logs, 'updateConfig')
+  await machine.clock.drive(
+    createTopics(node.broker, [{ name: 'new', partitions: 1, configs: { 'retention.ms': '1' } }]),
+  )
+  expect(updateConfig).not.toHaveBeenCalledWith('idle')
   await machine.clock.drive(node.stop())
 })

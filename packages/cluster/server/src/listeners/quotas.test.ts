@@ -137,3 +137,17 @@ it('closes connections from an address that opens too many', async () => {
   expect(outcomes.slice(0, 9)).toEqual(Array.from({ length: 9 }, () => 'served'))
   expect(outcomes).toContain('closed')
 })
+
+it('creates internal topics even if a throttled client requests them first', async () => {
+  await limit({ 'client-id': null }, 'controller_mutation_rate', 1)
+  const peer = await machine.clock.drive(machine.connect())
+  const names = [...Array.from({ length: 20 }, (_, at) => `new-${at}`), '__consumer_offsets']
+  const type = MetadataRequestType
+  const request = type.create({
+    topics: names.map((name) => createMetadataRequestTopic({ name })),
+    allowAutoTopicCreation: true,
+  })
+  await machine.clock.drive(peer.request(type, type.response, 12, request))
+  expect(node.broker.metadata.image.topics.names()).toContain('__consumer_offsets')
+  peer.close()
+})
