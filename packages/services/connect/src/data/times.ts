@@ -4,14 +4,14 @@ import type { Schema } from './schema.ts'
 
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/
 
-/** Parses ISO 8601 to epoch microseconds. The time is in UTC if it has no offset, or if `appliesOffset` is false. */
-export function parseIsoMicros(text: string, appliesOffset = true): bigint | undefined {
+/** Parses ISO 8601 to epoch nanoseconds. The time is in UTC if it has no offset, or if `appliesOffset` is false. */
+export function parseIsoNanos(text: string, appliesOffset = true): bigint | undefined {
   const [, day, minute = '00:00', second = '00', fraction = '', zone = 'Z'] = ISO_TIME.exec(text) ?? []
   // Date.parse accepts February 30.
   if (day === undefined || new Date(day).getUTCDate() !== Number(day.slice(-2))) return undefined
   const offset = zone === 'Z' || !appliesOffset ? 'Z' : `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}`
   const ms = Date.parse(`${day}T${minute}:${second}${offset}`)
-  return Number.isNaN(ms) ? undefined : BigInt(ms) * 1000n + BigInt(fraction.padEnd(6, '0').slice(0, 6))
+  return Number.isNaN(ms) ? undefined : BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
 }
 
 export interface IntegerTime {

@@ -2,7 +2,7 @@
 import { Decimal, stringifyJson } from '@ottla/base'
 import type { SchemaElement } from 'hyparquet'
 import type { Schema } from '../../data/schema.ts'
-import { integerTimeOf, parseIsoMicros } from '../../data/times.ts'
+import { integerTimeOf, parseIsoNanos } from '../../data/times.ts'
 import { MS_PER_DAY } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { DAY_US, floorDiv } from '../debezium/times.ts'
@@ -51,27 +51,25 @@ function toFloat(value: unknown): number | undefined {
 function toMicros(
   value: unknown,
   schema: Schema | undefined,
-  type: 'time' | 'timestamp' | 'timestamptz',
+  type: 'date' | 'time' | 'timestamp' | 'timestamptz',
 ): bigint | undefined {
   const typed = integerTimeOf(schema, value)
-  if (typed !== null) {
-    const fits = typed.isTimeOfDay === (type === 'time') && typed.nanos % 1000n === 0n
-    return fits ? inRange(typed.nanos / 1000n) : undefined
-  }
-  if (typeof value === 'string') return inRange(parseIsoMicros(value, type !== 'timestamp'))
+  if (typed !== null && typed.isTimeOfDay !== (type === 'time')) return undefined
+  const nanos =
+    typeof value === 'string' ? parseIsoNanos(value, type === 'time' || type === 'timestamptz') : typed?.nanos
+  if (nanos !== undefined) return type === 'date' || nanos % 1000n === 0n ? inRange(floorDiv(nanos, 1000n)) : undefined
   const ms = value instanceof Date ? value.getTime() : value
   return Number.isInteger(ms) ? inRange(BigInt(ms as number) * 1000n) : undefined
 }
 
-function inRange(micros: bigint | undefined): bigint | undefined {
-  if (micros === undefined) return undefined
+function inRange(micros: bigint): bigint | undefined {
   const ms = floorDiv(micros, 1000n)
   return ms >= MIN_TIMESTAMP_MS && ms <= MAX_TIMESTAMP_MS ? micros : undefined
 }
 
 function toDays(value: unknown, schema?: Schema): number | undefined {
   const isDays = Number.isInteger(value) && integerTimeOf(schema, value) === null
-  const time = toMicros(isDays ? (value as number) * MS_PER_DAY : value, schema, 'timestamp')
+  const time = toMicros(isDays ? (value as number) * MS_PER_DAY : value, schema, 'date')
   return time === undefined ? undefined : Number(floorDiv(time, DAY_US))
 }
 

@@ -202,6 +202,8 @@ it.each([
   ['decimal(4, 2)', 100],
   ['date', '2026-02-30'],
   ['timestamptz', 1_800_000_000_000_000],
+  ['timestamptz', '2026-01-01T00:00:00.1234567Z'],
+  ['time', '00:00:00.000000001'],
   ['binary', 'no base64!'],
   ['boolean', 1],
 ])('the type %s does not take %s', (type, value) => {
@@ -236,4 +238,9 @@ it("gives Avro's timestamp-micros a timestamp column", async () => {
   await task.write([recordOf(0, { at: at.getTime() * 1000, all: [1000] }, schema)])
   await task.commit()
   expect(await lake.rows()).toEqual([{ at, all: [new Date(1)] }])
+})
+
+it('takes nine fractional digits if the last three are zero, or if the column is a date', () => {
+  expect(primitiveOf('timestamptz').read('1969-12-31T23:59:59.999999000Z')).toBe(-1n)
+  expect(primitiveOf('date').read('1969-12-31T23:59:59.999999999Z')).toBe(-1)
 })

@@ -39,6 +39,7 @@ it.each(['DefaultJson', 'ExtendedJson'] as const)('%s keeps all types', (formatt
 it.each([
   '{"$date": "31.12.2024"}',
   '{"$date": "2024-02-30T00:00:00Z"}',
+  '{"$date": "2024-02-03T00:00:00.1234Z"}',
   '{"$date": 1.5}',
   '{"$date": 9007199254740993}',
   '{"$numberDouble": "1,5"}',

@@ -1,9 +1,8 @@
 /** Parses Extended JSON. The driver's parser reorders fields, and accepts malformed numbers and dates. */
 import { parseJsonNumbers } from '@ottla/base'
-import { parseIsoMicros } from '../../data/times.ts'
+import { parseIsoNanos } from '../../data/times.ts'
 import { isFields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import { floorDiv } from '../debezium/times.ts'
 import { BsonDate, type BsonDocument, isDocument } from './bson.ts'
 import type { Driver } from './connection.ts'
 
@@ -111,9 +110,10 @@ function parseDouble(text: string): number {
 
 function parseDate(value: unknown): BsonDate {
   if (typeof value !== 'string') return new BsonDate(parseInteger(value, 64))
-  const micros = parseIsoMicros(value)
-  if (micros === undefined) throw new RangeError('$date needs ISO 8601 or epoch milliseconds')
-  return new BsonDate(floorDiv(micros, 1000n))
+  const nanos = parseIsoNanos(value)
+  if (nanos === undefined) throw new RangeError('$date needs ISO 8601 or epoch milliseconds')
+  if (nanos % 1_000_000n !== 0n) throw new RangeError('$date cannot hold a fraction of a millisecond')
+  return new BsonDate(nanos / 1_000_000n)
 }
 
 function parseBinary({ Binary }: Driver, base64: unknown, subtype: unknown): object {

@@ -2,7 +2,7 @@
 import { TimeZone } from '@ottla/base/dates'
 import type { SinkRecord } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
-import { integerTimeOf, parseIsoMicros } from '../../data/times.ts'
+import { integerTimeOf, parseIsoNanos } from '../../data/times.ts'
 import { DataError, SettingError } from '../../errors.ts'
 import { type DateFormat, dateFormat } from '../../transforms/date-format.ts'
 import { fieldAt, stepsOf, valueAt } from '../../transforms/field-path.ts'
@@ -103,8 +103,8 @@ function fieldTime(record: SinkRecord, path: string): number {
   const typed = integerTimeOf(record.valueSchema && fieldAt(record.valueSchema, stepsOf(path, 'V2'))?.schema, value)
   if (typed !== null) return typed.isTimeOfDay ? Number.NaN : Number(floorDiv(typed.nanos, 1_000_000n))
   if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Date) return Number(value)
-  const micros = typeof value === 'string' ? parseIsoMicros(value) : undefined
-  return micros === undefined ? Number.NaN : Number(floorDiv(micros, 1000n))
+  const nanos = typeof value === 'string' ? parseIsoNanos(value) : undefined
+  return nanos === undefined ? Number.NaN : Number(floorDiv(nanos, 1_000_000n))
 }
 
 function wallClock(): number {
