@@ -5,7 +5,7 @@ import { sinkConnector } from '../connector.ts'
 const idle = sinkConnector({ class: 'Idle', version: '1', config: {}, open: () => ({ write: () => {} }) })
 const SINK = { 'connector.class': 'Idle', topics: 'in' }
 
-it('a dead letter names the converter or the transformation that has failed', async () => {
+it('a dead letter names its log, and the converter or the transformation that has failed', async () => {
   const { ask, kafka } = await startConnect({}, [idle])
   await kafka.producer().sendBatch('in', [{ value: 'no JSON' }, { value: '7' }])
   await ask('PUT', '/connectors/out/config', {
@@ -18,13 +18,17 @@ it('a dead letter names the converter or the transformation that has failed', as
     'errors.deadletterqueue.topic.name': 'dead',
     'errors.deadletterqueue.context.headers.enable': 'true',
   })
+  const logs = new Set<string>()
   const classes: string[] = []
   const consumer = kafka.consumer({ topics: ['dead'], autoOffsetReset: 'earliest' })
   await consumer.run({
     eachRecord: ({ headers }) => {
+      logs.add(['cluster.id', 'topic.id'].map((name) => String(headers[`__connect.errors.${name}`])).join())
       if (classes.push(String(headers['__connect.errors.class.name'])) === 2) consumer.stop()
     },
   })
+  const { metadata } = kafka.engine
+  expect([...logs]).toEqual([`${metadata.clusterId},${metadata.topic('in')!.id}`])
   expect(classes).toEqual([
     'org.apache.kafka.connect.json.JsonConverter',
     'org.apache.kafka.connect.transforms.Flatten$Value',

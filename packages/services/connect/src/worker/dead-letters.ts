@@ -1,4 +1,5 @@
 /** The dead letter queue for records that a sink could not process. */
+import { type LogIdentity, ZERO_UUID } from '@ottla/base'
 import { type ConsumerRecord, KafkaError, type Producer } from '@ottla/client'
 import type { Converters, SinkConfig } from './connector-config.ts'
 import type { TaskClients } from './task-clients.ts'
@@ -48,12 +49,12 @@ export class DeadLetterQueue {
   }
 
   /** Resolves when the record is stored. */
-  async add(record: ConsumerRecord, error: StageError): Promise<void> {
+  async add(record: ConsumerRecord, log: LogIdentity, error: StageError): Promise<void> {
     this.#topicCreated ??= this.#createTopic()
     await this.#topicCreated
     const { key, value, timestamp } = record
     const context = this.#config['errors.deadletterqueue.context.headers.enable']
-      ? this.#contextHeaders(record, error)
+      ? this.#contextHeaders(record, log, error)
       : {}
     const headers = { ...record.headers, ...context }
     await this.#producer.send(this.#config['errors.deadletterqueue.topic.name'], { key, value, timestamp, headers })
@@ -65,12 +66,16 @@ export class DeadLetterQueue {
 
   #contextHeaders(
     { topic, partition, offset }: ConsumerRecord,
+    { clusterId, topicId }: LogIdentity,
     { stage, reason, transformation }: StageError,
   ): Record<string, string> {
     const details = {
       topic,
       partition,
       offset,
+      // Apache Kafka lacks these two. They tell which log the offset belongs to.
+      ...(clusterId !== null && { 'cluster.id': clusterId }),
+      ...(topicId !== ZERO_UUID && { 'topic.id': topicId }),
       'connector.name': this.#config.name,
       'task.id': this.#task,
       stage,

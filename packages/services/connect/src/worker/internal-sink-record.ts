@@ -42,9 +42,12 @@ export class InternalSinkRecord implements SinkRecord {
   }
 
   /** Calls `drop` with the original unless an earlier call succeeded, because a retrying sink rejects records again. */
-  static async reject(record: SinkRecord, drop: (original: ConsumerRecord) => Promise<void>): Promise<void> {
+  static async reject(
+    record: SinkRecord,
+    drop: (original: ConsumerRecord, log: LogIdentity) => Promise<void>,
+  ): Promise<void> {
     if (!(#original in record) || record.#isRejected) return
-    await drop(record.#original)
+    await drop(record.#original, record.log)
     record.#isRejected = true
   }
 }

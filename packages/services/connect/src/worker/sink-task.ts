@@ -238,7 +238,7 @@ class WorkerSinkTask {
         },
         where,
         this.#task.signal,
-        async (error) => await this.#deadLetters?.add(original, error),
+        async (error) => await this.#deadLetters?.add(original, log, error),
       )
     } catch (error) {
       if (!(error instanceof StageError)) throw error
@@ -337,10 +337,10 @@ class WorkerSinkTask {
 
   async #reject(record: SinkRecord, given: StageError): Promise<void> {
     const error = this.#redact(given)
-    await InternalSinkRecord.reject(record, async (original) => {
+    await InternalSinkRecord.reject(record, async (original, log) => {
       const { topic, partition, offset } = original
       this.#tolerance.drop(error, { topic, partition, offset })
-      await this.#deadLetters?.add(original, error)
+      await this.#deadLetters?.add(original, log, error)
     })
   }
 
