@@ -1,12 +1,13 @@
 /** Estimates a flow's backlog, and how long the source can retain it. Queries only the source. */
 
-import type { Logger } from '@ottla/base'
+import { forEachConcurrently, type Logger } from '@ottla/base'
 import { type Kafka, type LogDirectory, partial, type TopicPartition } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { readConfig } from '../config/read.ts'
 import { Clusters, type Side } from '../connectors/mirror/clusters.ts'
 import { copiedTopics, offsetSyncsTopic } from '../connectors/mirror/names.ts'
 import { keyOf, OffsetSyncs } from '../connectors/mirror/offset-syncs.ts'
+import { findResumption, logOf } from '../connectors/mirror/resume.ts'
 import { copyConfig } from '../connectors/mirror/settings.ts'
 import { cappedTimeout } from '../timers.ts'
 import type { Flow } from './flows.ts'
@@ -39,6 +40,7 @@ export interface LostRecords {
 }
 
 const RATE_WINDOW_MS = 3_600_000
+const CONCURRENT_LOG_CHECKS = 8
 
 interface Partition extends TopicPartition {
   readonly start: number
@@ -117,7 +119,7 @@ async function partitionsOf(
   const starts = await at('start')
   const recent = await at(Math.floor(now - RATE_WINDOW_MS))
   const ends = await at('end')
-  return Array.from(starts, ([key, { topic, partition, offset: start }]) => {
+  const partitions = Array.from(starts, ([key, { topic, partition, offset: start }]) => {
     const end = ends.get(key)!.offset
     const first = recent.get(key)
     const count = first === undefined || first.timestamp === null ? 0 : end - first.offset
@@ -125,6 +127,16 @@ async function partitionsOf(
     const windowMs = first?.offset === start ? Math.max(now - (first.timestamp ?? 0), 60_000) : RATE_WINDOW_MS
     return { topic, partition, start, end, copied: syncs.copiedTo({ topic, partition }) ?? 0, rate: count / windowMs }
   })
+  await source.engine.refresh(topics)
+  await forEachConcurrently(partitions, CONCURRENT_LOG_CHECKS, async (one) => {
+    const stored = syncs.positionOf(one)
+    const log = logOf(source, one)
+    if (stored !== null && log !== null) {
+      const { position } = await findResumption(source, stored, { ...one, log }, call.signal)
+      one.copied = Math.min(one.copied, position.offset)
+    } else if (one.copied > one.end) one.copied = one.start
+  })
+  return partitions
 }
 
 /** Infinity: no limit. */

@@ -1,5 +1,7 @@
 /** The records of MirrorMaker's internal topics, in Apache Kafka's format. Readers return null for invalid input. */
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
+import type { Fields } from '../../data/values.ts'
+import { readSourcePosition, type SourcePosition, writeSourcePosition } from './source-position.ts'
 
 interface EncodedRecord {
   readonly key: Buffer
@@ -13,7 +15,10 @@ export interface Run {
   readonly count: number
 }
 
-export interface OffsetSync extends TopicPartition, Run {}
+export interface OffsetSync extends TopicPartition, Run {
+  /** The position after the batch that the run ends in, which identifies the source's log. */
+  readonly position?: SourcePosition
+}
 
 export interface Checkpoint extends TopicPartition {
   readonly group: string
@@ -24,13 +29,17 @@ export interface Checkpoint extends TopicPartition {
 
 /** An Ottla extension that Apache Kafka ignores. Without this header, a sync covers one record. */
 const COUNT_HEADER = 'ottla.count'
+const POSITION_HEADER = 'ottla.position'
 const VERSION = 0
 
 export function writeOffsetSync(sync: OffsetSync): EncodedRecord & { readonly headers: Record<string, Buffer> } {
   return {
     key: Buffer.concat([string(sync.topic), int(sync.partition, 4)]),
     value: Buffer.concat([long(sync.upstream), long(sync.downstream)]),
-    headers: { [COUNT_HEADER]: long(sync.count) },
+    headers: {
+      [COUNT_HEADER]: long(sync.count),
+      ...(sync.position && { [POSITION_HEADER]: Buffer.from(JSON.stringify(writeSourcePosition(sync.position))) }),
+    },
   }
 }
 
@@ -39,7 +48,12 @@ export function readOffsetSync(record: Pick<ConsumerRecord, 'key' | 'value' | 'h
     const header = record.headers[COUNT_HEADER]
     const count = Buffer.isBuffer(header) ? new FieldReader(header).long() : 1
     const sync = { topic: key.string(), partition: key.int(4), upstream: value.long(), downstream: value.long(), count }
-    return count >= 1 && count <= Math.min(sync.upstream, sync.downstream) + 1 ? sync : null
+    if (count < 1 || count > Math.min(sync.upstream, sync.downstream) + 1) return null
+    const stored = record.headers[POSITION_HEADER]
+    const position = Buffer.isBuffer(stored)
+      ? readSourcePosition(sync.partition, JSON.parse(String(stored)) as Fields)
+      : null
+    return position === null ? sync : { ...sync, position }
   })
 }
 
@@ -96,7 +110,7 @@ function tryDecode<T>(
   try {
     return key === null || value === null ? null : read(new FieldReader(key), new FieldReader(value))
   } catch (error) {
-    if (error instanceof RangeError) return null
+    if (error instanceof RangeError || error instanceof SyntaxError) return null
     throw error
   }
 }

@@ -7,6 +7,7 @@ import type { Kafka, RecordMetadata, TopicPartition } from '@ottla/client'
 import { TopicReader } from '@ottla/client/internal'
 import type { RawRecord } from '../../worker/cluster-source.ts'
 import { type OffsetSync, type Run, readOffsetSync } from './formats.ts'
+import type { SourcePosition } from './source-position.ts'
 
 const FLUSH_DELAY_MS = 1000
 /** Per partition. Beyond this, old runs are thinned out, and offsets between them translate conservatively. */
@@ -30,7 +31,12 @@ export class OffsetSyncWriter {
   }
 
   /** Records that `records` of the source partition `from` were written at the given target offsets. */
-  add(from: TopicPartition, records: readonly RawRecord[], metadata: readonly Pick<RecordMetadata, 'offset'>[]): void {
+  add(
+    from: TopicPartition,
+    records: readonly RawRecord[],
+    metadata: readonly Pick<RecordMetadata, 'offset'>[],
+    position?: SourcePosition,
+  ): void {
     const syncs: OffsetSync[] = []
     const open = this.#currentRuns.get(keyOf(from))
     let { upstream, downstream, count } = open?.run ?? { upstream: -1, downstream: -1, count: 0 }
@@ -55,8 +61,10 @@ export class OffsetSyncWriter {
       syncs.push(run())
       written = count
     }
-    this.#currentRuns.set(keyOf(from), { run: run(), written })
-    if (syncs.length > 0) this.#write(syncs)
+    // Only the latest sync of a partition needs the position.
+    const withPosition = (sync: OffsetSync): OffsetSync => ({ ...sync, ...(position && { position }) })
+    this.#currentRuns.set(keyOf(from), { run: withPosition(run()), written })
+    if (syncs.length > 0) this.#write(syncs.with(-1, withPosition(syncs.at(-1)!)))
     if (count > written) this.#timer ??= this.#clock.schedule(FLUSH_DELAY_MS, () => this.flush())
   }
 
@@ -72,6 +80,7 @@ export class OffsetSyncWriter {
 export class OffsetSyncs {
   /** The runs of a partition are in the order of their offsets on both sides, and do not overlap. */
   readonly #runs = new Map<string, Run[]>()
+  readonly #positions = new Map<string, SourcePosition | undefined>()
   #reader: TopicReader | null = null
 
   /** Reads the syncs appended since the last call. */
@@ -82,7 +91,10 @@ export class OffsetSyncs {
         const sync = readOffsetSync(record)
         if (sync !== null) this.add(sync)
       },
-      reset: () => this.#runs.clear(),
+      reset: () => {
+        this.#runs.clear()
+        this.#positions.clear()
+      },
     })
     await this.#reader.catchUp({ signal })
   }
@@ -103,6 +115,12 @@ export class OffsetSyncs {
     runs.push({ upstream, downstream, count })
     if (runs.length > MAX_RUNS) runs = runs.filter((_, at) => at % 2 === 0 || at > MAX_RUNS / 2)
     this.#runs.set(keyOf(sync), runs)
+    this.#positions.set(keyOf(sync), sync.position)
+  }
+
+  /** The position in the latest sync. Apache Kafka writes none. */
+  positionOf(partition: TopicPartition): SourcePosition | null {
+    return this.#positions.get(keyOf(partition)) ?? null
   }
 
   /**

@@ -1,17 +1,18 @@
 /** A task of MirrorSourceConnector: reads its partitions, and hands their records to the worker as they are. */
-import { backoffMs, compareLogs, describeLogMismatch, type LogIdentity, sleep } from '@ottla/base'
+import { backoffMs, describeLogMismatch, type LogIdentity, sleep } from '@ottla/base'
 import { type Kafka, KafkaError, partial, type TopicPartition } from '@ottla/client'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceContext, SourceProgress } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
-import { fingerprintAt, fingerprintOf } from '../../fingerprint.ts'
+import { fingerprintOf } from '../../fingerprint.ts'
 import type { RawRecords, ReadContext } from '../../worker/cluster-source.ts'
 import { chunksOf, MAX_CHUNK_BYTES, type PartitionBatch } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
 import { writeOffsetSync } from './formats.ts'
 import { offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf, OffsetSyncWriter } from './offset-syncs.ts'
+import { findResumption, logOf, type SourceLog } from './resume.ts'
 import { assignedItems } from './scheduling.ts'
 import type { CopyConfig } from './settings.ts'
 import { readSourcePosition, type SourcePosition, writeSourcePosition } from './source-position.ts'
@@ -112,9 +113,10 @@ class MirrorSourceTask {
     for (const { offset: start, ...from } of starts.succeeded) {
       const state = this.#states.get(keyOf(from))!
       const end = endOf.get(keyOf(from))
-      const log = logs.get(keyOf(from))
-      if (end === undefined || log === undefined) continue
-      if (state.position !== null) state.position = await this.#resume(state.topic, state.position, log, start, end)
+      const log = logs.get(keyOf(from)) ?? null
+      if (end === undefined || log === null) continue
+      if (state.position !== null)
+        state.position = await this.#resume(state.position, { topic: state.topic, log, start, end })
       else if (autoOffsetReset === 'latest') state.position = { ...log, offset: end }
       else if (autoOffsetReset === 'none')
         throw new ConfigError(`${keyOf(from)} has no stored offset, and auto.offset.reset is none`)
@@ -125,43 +127,24 @@ class MirrorSourceTask {
     return [states, gaps]
   }
 
-  async #identifyLogs(): Promise<Map<string, LogIdentity>> {
-    const { engine } = await this.#clusters.kafka('source', 'consumer')
-    await engine.refresh(Array.from(this.#states.values(), ({ topic }) => topic))
-    const logs = new Map<string, LogIdentity>()
-    for (const [key, { topic, partition }] of this.#states) {
-      const topicId = engine.metadata.topic(topic)?.id
-      if (topicId !== undefined) logs.set(key, { clusterId: engine.metadata.clusterId, topicId, partition })
-    }
-    return logs
+  async #identifyLogs(): Promise<Map<string, LogIdentity | null>> {
+    const source = await this.#clusters.kafka('source', 'consumer')
+    await source.engine.refresh(Array.from(this.#states.values(), ({ topic }) => topic))
+    return new Map(Array.from(this.#states, ([key, state]) => [key, logOf(source, state)]))
   }
 
-  /** Translates a stored position to the current log. When in doubt, records are copied twice rather than skipped. */
-  async #resume(
-    topic: string,
-    stored: SourcePosition,
-    log: LogIdentity,
-    start: number,
-    end: number,
-  ): Promise<SourcePosition> {
+  async #resume(stored: SourcePosition, current: SourceLog): Promise<SourcePosition> {
     const { logger, signal } = this.#context
-    const { partition, offset, fingerprint } = stored
-    const mismatch = describeLogMismatch(topic, stored, log)
-    if (mismatch === null && offset <= end) return { ...stored, ...log }
-    // A restored or promoted log continues the old one if it has the last copied record. Its epochs are its own.
+    const { topic, log, end } = current
+    // The first fetch detects any other truncation, which saves a request per partition.
+    if (describeLogMismatch(topic, stored, log) === null && stored.offset <= end) return { ...stored, ...log }
     const source = await this.#clusters.kafka('source', 'consumer')
-    if (offset > 0 && (await fingerprintAt(source, { topic, partition, offset: offset - 1 }, signal)) === fingerprint)
-      return { ...stored, ...log, leaderEpoch: -1 }
-    const reason = mismatch ?? 'it ends before the copy'
-    logger.log('warn', 'a partition of the source is copied from its start', {
-      topic,
-      partition,
-      reason,
-      copiedTo: offset,
-      end,
-    })
-    // Whatever a recreated topic has already deleted was never copied, and is reported as lost.
-    return { ...log, offset: compareLogs(stored, log) === 'recreated-topic' ? 0 : start }
+    const { position, rewindReason: reason } = await findResumption(source, stored, current, signal)
+    if (reason !== undefined) {
+      const details = { topic, partition: log.partition, reason, copiedTo: stored.offset, from: position.offset, end }
+      logger.log('warn', 'a partition of the source is copied from an earlier offset', details)
+    }
+    return position
   }
 
   /** The report is committed with the offset after the gap, so exactly-once also applies to it. */
@@ -225,10 +208,11 @@ class MirrorSourceTask {
     const topic = remoteName(this.#context.config, last.topic)
     const { offset, leaderEpoch } = last
     state.position = { ...state.position!, offset: offset + 1, leaderEpoch, fingerprint: fingerprintOf(last) }
+    const { position } = state
     const onAcknowledged: RawRecords['onAcknowledged'] = (copied, metadata) => {
       // A transformation may have sent the record elsewhere.
       if (metadata[0]!.topic === topic && metadata[0]!.partition === state.partition)
-        this.#syncs?.add(state, copied, metadata)
+        this.#syncs?.add(state, copied, metadata, position)
     }
     return { topic, records, bytes, source: state.source, offset: writeSourcePosition(state.position), onAcknowledged }
   }
