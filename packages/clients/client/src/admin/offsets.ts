@@ -81,6 +81,22 @@ export class Offsets {
     return outcomes.settle()
   }
 
+  /** @internal The end offsets, each with the leader epoch in which it was observed, or -1. Throws PartialError. */
+  async listEnds(
+    selection: PartitionSelection,
+    options: ListOffsetsOptions = {},
+  ): Promise<(PartitionOffset & { readonly leaderEpoch: number })[]> {
+    const partitions = await partitionsOf(this.#engine, selection, options)
+    const found = await this.#listOffsets(partitions, 'end', options)
+    const outcomes = new Outcomes<PartitionOffset & { leaderEpoch: number }>()
+    for (const [index, { topic, partition }] of partitions.entries()) {
+      const end = found[index]!
+      if (end instanceof KafkaError) outcomes.fail(partitionName({ topic, partition }), end)
+      else outcomes.add({ topic, partition, offset: end.offset, timestamp: null, leaderEpoch: end.leaderEpoch })
+    }
+    return outcomes.settle()
+  }
+
   async #listOffsets(
     partitions: readonly TopicPartition[],
     position: OffsetPosition,
@@ -121,6 +137,7 @@ interface FoundOffset {
   readonly errorCode: number
   readonly offset: number
   readonly timestamp: bigint
+  readonly leaderEpoch: number
 }
 
 function hasNoOffset(result: FoundOffset | KafkaError): boolean {

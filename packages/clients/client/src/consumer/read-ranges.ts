@@ -1,6 +1,7 @@
 import type { Timer } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
+import { findTruncation } from '../engine/truncation.ts'
 import type { Kafka } from '../kafka.ts'
 import type { Consumer } from './consumer.ts'
 import type { FetchOptions } from './options.ts'
@@ -17,6 +18,11 @@ export interface PartitionRange extends TopicPartition {
   readonly to: number | null
   /** The log has not reached `to` yet. Otherwise a log that ends before `to` has been truncated, and the read fails. */
   readonly endsInFuture?: boolean
+  /**
+   * For a range that continues an earlier read: a leader epoch in which `from` was valid. The read fails if the log has
+   * since been truncated below `from`, even if it has grown again.
+   */
+  readonly observedEpoch?: number
 }
 
 export interface ReadOptions extends FetchOptions {
@@ -72,6 +78,15 @@ export async function readRanges(
       }
     })
   let timer = scheduleCompletionCheck()
+  // The consumer detects truncations by itself once it has fetched a batch.
+  const unverified = new Set(ranges.filter(({ observedEpoch }) => observedEpoch !== undefined))
+  const verifyStart = async (range: PartitionRange, first: ConsumerRecord): Promise<boolean> => {
+    const position = { partition: range.partition, offset: range.from, leaderEpoch: range.observedEpoch! }
+    if (first.leaderEpoch <= position.leaderEpoch) return true
+    const truncation = await findTruncation(kafka.engine, range.topic, position, { isObservedEpoch: true })
+    if (truncation !== null) guard.onTruncated(range, range.from)
+    return truncation === null
+  }
   const stopWatching = includesNewPartitions ? watchNewPartitions(kafka, consumer, unfinished) : null
   const stopCheckingEnds = watchLogEnds(kafka, unfinished, guard)
   try {
@@ -81,7 +96,11 @@ export async function readRanges(
         const { topic, partition, offset: firstOffset } = records[0]!
         const key = `${topic}/${partition}`
         const range = unfinished.get(key)
-        if (range !== undefined && guard.checkPosition(range, firstOffset)) {
+        if (
+          range !== undefined &&
+          guard.checkPosition(range, firstOffset) &&
+          (!unverified.delete(range) || (await verifyStart(range, records[0]!)))
+        ) {
           const { to } = range
           const inRange = to === null ? records : records.filter(({ offset }) => offset < to)
           if (inRange.length > 0 && (await each(inRange)) !== null) consumer.stop()

@@ -5,7 +5,7 @@ import type { Start } from '../language/syntax.ts'
 /** The log start offset and last stable offset of each partition of a topic. */
 export interface Bounds {
   readonly starts: readonly PartitionOffset[]
-  readonly ends: readonly PartitionOffset[]
+  readonly ends: readonly (PartitionOffset & { readonly leaderEpoch: number })[]
 }
 
 export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
@@ -13,7 +13,7 @@ export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
   const [starts, ends] = await Promise.all([
     offsets.list([topic], 'start'),
     // Records of open transactions do not count as existing yet.
-    offsets.list([topic], 'end', { isolation: 'committed' }),
+    offsets.listEnds([topic], { isolation: 'committed' }),
   ])
   return { starts, ends }
 }

@@ -178,13 +178,20 @@ export class Query {
     if (this.#isLimitReached || signal.aborted) return
     await view.caughtUp(this.#progress)
     if (this.ends) return
+    const requiresSameLog = this.kind !== 'stream'
     const liveRanges = bounds
       .flatMap(({ ends }) => ends)
-      .map(({ topic, partition, offset }) => ({ topic, partition, from: offset, to: null }))
+      .map(({ topic, partition, offset, leaderEpoch }) => ({
+        topic,
+        partition,
+        from: offset,
+        to: null,
+        ...(requiresSameLog && { observedEpoch: leaderEpoch }),
+      }))
     await readRanges(kafka, distinct(liveRanges), (records) => this.#process(records, all, view, true), {
       ...readOptions,
       includesNewPartitions: true,
-      requiresSameLog: this.kind !== 'stream',
+      requiresSameLog,
     })
   }
 

@@ -51,7 +51,7 @@ export class GlobalStores {
     const { offsets } = kafka.admin()
     const [starts, ends] = await Promise.all([
       offsets.list(partitions, 'start'),
-      offsets.list(partitions, 'end', { isolation: 'committed' }),
+      offsets.listEnds(partitions, { isolation: 'committed' }),
     ])
     const apply = async (records: readonly InputRecord[]): Promise<null> => {
       await this.#byTopic.get(records[0]!.topic)!.apply(records)
@@ -64,7 +64,12 @@ export class GlobalStores {
       to: offset,
     }))
     await readRanges(kafka, restoreRanges, apply, isolation)
-    const followRanges = restoreRanges.map((range) => ({ ...range, from: range.to, to: null }))
+    const followRanges = restoreRanges.map((range, at) => ({
+      ...range,
+      from: range.to,
+      to: null,
+      observedEpoch: ends[at]!.leaderEpoch,
+    }))
     const options = { ...isolation, signal: this.#stop.signal, includesNewPartitions: true, requiresSameLog: true }
     this.#following = readRanges(kafka, followRanges, apply, options).catch((error: Error) => {
       this.#error = new StreamsError('RESTORE_FAILED', `the global tables cannot follow their topics: ${error.message}`)

@@ -5,7 +5,7 @@ import { KafkaStreams, StreamsBuilder, TimeWindows } from '../index.ts'
 import { Codecs } from '../state/store-codec.ts'
 import { windowKey } from '../state/window-store.ts'
 import { restore } from './restore.ts'
-import type { SavedState } from './saved-state.ts'
+import type { ChangelogPosition, SavedState } from './saved-state.ts'
 
 test('waits for the end of a transaction that has written to the changelog', async () => {
   await using server = await startKafka({ topics: ['app-counts-changelog'] })
@@ -16,7 +16,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
   const found: string[] = []
   const checkpoints: number[] = []
   const saved = {
-    restored: (_topic: string, _partition: number, offset: number) => void checkpoints.push(offset),
+    restored: (_topic: string, _partition: number, { offset }: ChangelogPosition) => void checkpoints.push(offset),
     saveRestored: () => {},
     endRestore: () => {},
   }

@@ -3,7 +3,7 @@ import { readRanges } from '@ottla/client/internal'
 import { StreamsError } from '../errors.ts'
 import type { StreamsMetrics, Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
-import type { SavedState } from './saved-state.ts'
+import type { ChangelogPosition, SavedState } from './saved-state.ts'
 
 const FETCH_BYTES = 8 * 1024 * 1024
 
@@ -25,8 +25,8 @@ type RestoredTask = Pick<Task, 'partition' | 'stores' | 'tables' | 'codecs'>
 export async function restore(
   task: RestoredTask,
   options: RestoreOptions,
-  restoredOffsets: ReadonlyMap<string, number> | null = null,
-): Promise<Map<string, number>> {
+  restoredOffsets: ReadonlyMap<string, ChangelogPosition> | null = null,
+): Promise<Map<string, ChangelogPosition>> {
   const { kafka, applicationId, isolationLevel, saved } = options
   const { partition, stores, tables } = task
   if (stores.size === 0) return new Map()
@@ -37,14 +37,15 @@ export async function restore(
   // must wait for them.
   const [starts, ends] = await Promise.all([
     offsets.list(partitions, 'start'),
-    offsets.list(partitions, 'end', { isolation: 'uncommitted' }),
+    offsets.listEnds(partitions, { isolation: 'uncommitted' }),
   ])
   const ranges = []
-  for (const [at, { topic, offset: to }] of ends.entries()) {
+  for (const [at, { topic, offset: to, leaderEpoch }] of ends.entries()) {
     const start = starts[at]!.offset
     const known = restoredOffsets?.get(topic)
     if (known !== undefined) {
-      ranges.push({ topic, partition, from: Math.max(start, known), to })
+      const observedEpoch = known.offset < start ? leaderEpoch : known.leaderEpoch
+      ranges.push({ topic, partition, from: Math.max(start, known.offset), to, observedEpoch })
       continue
     }
     const table = tables.get(names[at]!)
@@ -53,12 +54,15 @@ export async function restore(
       partition,
       from: table === undefined ? start : await saved!.restoreOffset(table, topic, { partition, from: start, to }),
       to,
+      observedEpoch: leaderEpoch,
     })
     if (table !== undefined) stores.get(names[at]!)!.load?.()
   }
   // Exclude trailing transaction markers, so that standby offsets are comparable with those of the active task.
-  const next = new Map(ranges.map(({ topic, from }) => [topic, from]))
-  for (const [topic, offset] of next) saved?.restored(topic, partition, offset)
+  const next = new Map(
+    ranges.map(({ topic, from, observedEpoch }) => [topic, { offset: from, leaderEpoch: observedEpoch }]),
+  )
+  for (const [topic, position] of next) saved?.restored(topic, partition, position)
   try {
     await readRanges(kafka, ranges, changelogApplier(task, options, next), {
       isolationLevel,
@@ -76,11 +80,17 @@ export async function restore(
 export async function follow(
   task: RestoredTask,
   options: RestoreOptions,
-  offsets: Map<string, number>,
+  offsets: Map<string, ChangelogPosition>,
   signal: AbortSignal,
 ): Promise<void> {
   const { partition } = task
-  const ranges = Array.from(offsets, ([topic, from]) => ({ topic, partition, from, to: null }))
+  const ranges = Array.from(offsets, ([topic, { offset, leaderEpoch }]) => ({
+    topic,
+    partition,
+    from: offset,
+    to: null,
+    observedEpoch: leaderEpoch,
+  }))
   await readRanges(options.kafka, ranges, changelogApplier(task, options, offsets), {
     isolationLevel: options.isolationLevel,
     signal,
@@ -92,11 +102,11 @@ export async function follow(
 function changelogApplier(
   task: RestoredTask,
   { applicationId, metrics, saved }: RestoreOptions,
-  offsets: Map<string, number>,
+  offsets: Map<string, ChangelogPosition>,
 ): (records: readonly ConsumerRecord[]) => Promise<null> {
   const byTopic = new Map(Array.from(task.stores, ([name, store]) => [changelogTopic(applicationId, name), store]))
   return async (records) => {
-    const { topic, offset } = records.at(-1)!
+    const { topic, offset, leaderEpoch } = records.at(-1)!
     const store = byTopic.get(topic)!
     try {
       for (const record of records) store.restore(record)
@@ -113,8 +123,9 @@ function changelogApplier(
       (one) => store.serializedIn?.(one) ?? { key: one.key, values: [one.value] },
     )
     metrics.restoredRecords += records.length
-    offsets.set(topic, offset + 1)
-    saved?.restored(topic, task.partition, offset + 1)
+    const position = { offset: offset + 1, leaderEpoch }
+    offsets.set(topic, position)
+    saved?.restored(topic, task.partition, position)
     await saved?.saveRestored(task)
     return null
   }

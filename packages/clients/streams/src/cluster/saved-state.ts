@@ -18,7 +18,8 @@ const MAX_CHANGED_BYTES = 64 * 1024 * 1024
 
 type SavedTask = Pick<Task, 'partition' | 'tables'>
 
-type ChangelogPosition = Pick<LogPosition, 'offset' | 'leaderEpoch'>
+/** The next offset of a changelog, and a leader epoch in which it was valid. */
+export type ChangelogPosition = Required<Pick<LogPosition, 'offset' | 'leaderEpoch'>>
 
 interface Range {
   readonly partition: number
@@ -82,8 +83,8 @@ export class SavedState {
   }
 
   /** The tables of this changelog partition are complete up to this offset. */
-  restored(topic: string, partition: number, offset: number): void {
-    this.#offsets.set(`${topic}/${partition}`, this.#positionAt(topic, partition, offset))
+  restored(topic: string, partition: number, position: ChangelogPosition): void {
+    this.#offsets.set(`${topic}/${partition}`, position)
   }
 
   /** Produce responses carry no leader epoch. A stale one from the metadata costs at most a needless restore. */

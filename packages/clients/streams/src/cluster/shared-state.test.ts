@@ -28,7 +28,7 @@ test('a standby is not checkpointed before it is restored, even if this member o
   }
 
   const before = open()
-  saved.restored('app-s-changelog', 0, 5)
+  saved.restored('app-s-changelog', 0, { offset: 5, leaderEpoch: 0 })
   before.table.set(key, null, 0)
   await saved.save([before.task], [], true)
   const other = dir.table('s/0')
@@ -39,7 +39,7 @@ test('a standby is not checkpointed before it is restored, even if this member o
   copy.table.set(key, value, 0)
   await saved.save([], [copy.task], true)
   expect(copy.table.get(key)?.value).toEqual(value)
-  saved.restored('app-s-changelog', 0, 10)
+  saved.restored('app-s-changelog', 0, { offset: 10, leaderEpoch: 0 })
   await saved.save([], [copy.task], true)
   expect(dir.table('s/0').get(key)?.value).toEqual(value)
 })

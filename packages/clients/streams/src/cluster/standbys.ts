@@ -1,6 +1,9 @@
 import type { Timer } from '@ottla/base'
+import type { Kafka } from '@ottla/client'
+import { findTruncation } from '@ottla/client/internal'
 import type { Task } from '../runtime/task.ts'
 import { follow, type RestoreOptions, restore } from './restore.ts'
+import type { ChangelogPosition } from './saved-state.ts'
 
 /** How often standby tasks are reconciled with the assignment. */
 const RECONCILE_INTERVAL_MS = 1000
@@ -18,8 +21,9 @@ interface StandbyOptions extends RestoreOptions {
 class StandbyTask {
   readonly task: Task
   /** The next offset of each changelog. null until the initial restore completes. */
-  offsets: ReadonlyMap<string, number> | null = null
+  offsets: ReadonlyMap<string, ChangelogPosition> | null = null
   hasFailed = false
+  readonly #topicIds = new Map<string, string | undefined>()
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
   #pendingTimesRead: Promise<void> | null = null
@@ -39,7 +43,20 @@ class StandbyTask {
   async #follow(options: RestoreOptions): Promise<void> {
     const offsets = await restore(this.task, options)
     this.offsets = offsets
+    for (const topic of offsets.keys()) this.#topicIds.set(topic, options.kafka.engine.metadata.topic(topic)?.id)
     if (!this.#stop.signal.aborted) await follow(this.task, options, offsets, this.#stop.signal)
+  }
+
+  /** A standby may have been stopped before it noticed that a changelog was truncated or recreated. */
+  async matchesChangelogs({ engine }: Kafka): Promise<boolean> {
+    if (this.hasFailed || this.offsets === null) return false
+    await engine.refresh([...this.offsets.keys()])
+    for (const [topic, next] of this.offsets) {
+      if (engine.metadata.topic(topic)?.id !== this.#topicIds.get(topic)) return false
+      const position = { ...next, partition: this.task.partition }
+      if ((await findTruncation(engine, topic, position, { isObservedEpoch: true })) !== null) return false
+    }
+    return true
   }
 
   readCommittedTimes(options: StandbyOptions): void {
@@ -81,7 +98,7 @@ export class Standbys {
   /** Returns the changelog offset sum of each restored standby. */
   offsetSums(): [id: string, sum: number][] {
     return [...this.#standbys].flatMap(([id, { offsets }]) =>
-      offsets === null ? [] : [[id, [...offsets.values()].reduce((sum, offset) => sum + offset, 0)]],
+      offsets === null ? [] : [[id, [...offsets.values()].reduce((sum, { offset }) => sum + offset, 0)]],
     )
   }
 
@@ -102,7 +119,7 @@ export class Standbys {
     this.#active.add(id)
     this.#assigned.delete(id)
     const standby = await this.#stopStandby(id)
-    return standby === null || standby.hasFailed || standby.offsets === null ? null : standby
+    return standby !== null && (await standby.matchesChangelogs(this.#options.kafka)) ? standby : null
   }
 
   /** Call when this member has ended a task. */

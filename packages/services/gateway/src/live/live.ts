@@ -120,12 +120,15 @@ async function startOf(
   const { kafka } = caller
   const decrypts = await checkReader(caller, name)
   const info = await fetchTopic(kafka, name)
-  const ends = await offsetsOf(kafka, info, 'end')
+  const locations = info.partitions.map(({ index }) => ({ topic: name, partition: index }))
+  // An epoch from the metadata can be older than its end offset, which would later look like a truncation.
+  const observed = await kafka.admin().offsets.listEnds(locations, { isolation: 'committed' })
+  const ends = observed.map(({ offset }) => offset)
   const common = { name, id: shortId(info), info, decrypts, ends, snapshotEnds: isInSnapshot ? ends : [] }
   if (cursor === null) {
     const found = from === 'latest' ? ends : await offsetsOf(kafka, info, from instanceof Date ? from : 'start')
     const offsets = found.map((offset, partition) => (offset < 0 ? ends[partition]! : offset))
-    const epochs = info.partitions.map(({ leaderEpoch }) => leaderEpoch)
+    const epochs = observed.map(({ leaderEpoch }) => leaderEpoch)
     return { ...common, offsets, epochs, starts: isInSnapshot ? [...offsets] : [] }
   }
   const { id, offsets, epochs } = cursor.topics.find((topic) => topic.name === name)!
@@ -134,7 +137,7 @@ async function startOf(
     throw new GatewayError(416, `The cursor is past the end of ${name}. Reconnect without it`)
   }
   await forEachConcurrently(epochs.entries(), CONCURRENT_EPOCH_CHECKS, async ([partition, leaderEpoch]) => {
-    if (leaderEpoch >= info.partitions[partition]!.leaderEpoch) return
+    if (leaderEpoch >= observed[partition]!.leaderEpoch) return
     const position = { partition, offset: offsets[partition]!, leaderEpoch }
     if ((await findTruncation(kafka.engine, name, position, { isObservedEpoch: true })) !== null)
       throw new GatewayError(416, `${name}-${partition} has lost records before the cursor. Reconnect without it`)
