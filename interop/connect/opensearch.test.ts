@@ -9,7 +9,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { startOpenSearch } from './servers/opensearch.ts'
-import { create, PLAIN_JSON, untilShown } from './stage.ts'
+import { create, PLAIN_JSON, untilShown, whileStopped } from './stage.ts'
 import { startWorker } from './workers.ts'
 
 const LIMIT_MS = 60_000
@@ -28,6 +28,13 @@ const SCHEMA = {
     { field: 'changed', type: 'int64', name: 'org.apache.kafka.connect.data.Timestamp', version: 1 },
   ],
 }
+
+const put = (path: string, body: object) =>
+  fetch(server.url + path, {
+    method: 'PUT',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(body),
+  })
 
 interface Hit {
   readonly _id: string
@@ -94,12 +101,6 @@ test('documents are created, replaced and deleted', documents)
 test('only malformed documents are ignored, and a tombstone deletes an upserted document', async () => {
   const worker = await startWorker('ottla', 'blocked', broker.bootstrap, dir)
   onTestFinished(worker.kill)
-  const put = (path: string, body: object) =>
-    fetch(server.url + path, {
-      method: 'PUT',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(body),
-    })
   await put('/blocked', { settings: { 'index.blocks.write': true }, mappings: { properties: { n: { type: 'long' } } } })
   await kafka.admin().topics.create({ name: 'blocked', partitions: 1 })
   await kafka.producer().sendBatch('blocked', [
@@ -123,5 +124,27 @@ test('only malformed documents are ignored, and a tombstone deletes an upserted 
   await fetch(`${server.url}/blocked/_refresh`, { method: 'POST' })
   expect(await (await fetch(`${server.url}/blocked/_search`)).json()).toMatchObject({
     hits: { hits: [{ _id: 'kept' }] },
+  })
+})
+
+test('a replay through an alias of several indices duplicates nothing', async () => {
+  const worker = await startWorker('ottla', 'rolled', broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  await put('/rolled-000001', { aliases: { rolled: { is_write_index: true } } })
+  await fetch(`${server.url}/rolled/_rollover`, { method: 'POST' })
+  await kafka.admin().topics.create({ name: 'rolled', partitions: 1 })
+  await kafka.producer().send('rolled', { value: '{"n":0}' })
+  const sink = { 'connector.class': 'ElasticsearchSink', 'connection.url': server.url, 'key.ignore': 'true' }
+  await create(worker, 'rolled', { ...PLAIN_JSON, ...sink, topics: 'rolled' })
+  await untilShown(worker, 'rolled/offsets', '"kafka_offset":1')
+  await whileStopped(worker, 'rolled', async () => {
+    const reset = async (): Promise<number> => (await worker.ask('DELETE', '/connectors/rolled/offsets'))[0]
+    await expect.poll(reset, { timeout: LIMIT_MS }).toBe(200)
+    await kafka.producer().send('rolled', { value: '{"n":1}' })
+  })
+  await untilShown(worker, 'rolled/offsets', '"kafka_offset":2')
+  await fetch(`${server.url}/rolled/_refresh`, { method: 'POST' })
+  expect(await (await fetch(`${server.url}/rolled/_search?sort=n`)).json()).toMatchObject({
+    hits: { hits: [0, 1].map((n) => ({ _index: 'rolled-000002', _id: `rolled+0+${n}` })) },
   })
 })

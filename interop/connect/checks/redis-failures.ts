@@ -78,6 +78,16 @@ export async function redisSourceFailures(stage: Stage): Promise<void> {
   await whileStopped(worker, 'events', () => worker.ask('PATCH', '/connectors/events/offsets', earlier))
   await expectRecords(7, '3-0')
 
+  // A stored entry is still pending, as after a crash before its acknowledgement, and is then trimmed.
+  await whileStopped(worker, 'events', async () => {
+    await expect.poll(() => ask('CLIENT', 'KILL', 'TYPE', 'normal'), { timeout: LIMIT_MS }).toBe(0)
+    await ask('XCLAIM', 'events', 'g', 'consumer-0', '0', '3-0', 'FORCE')
+    await ask('XTRIM', 'events', 'MAXLEN', '0')
+    expect(await ask('XPENDING', 'events', 'g', '-', '+', '9')).toHaveLength(1)
+    await add('3-1', 'after the trim')
+  })
+  await expectRecords(8, '3-1')
+
   await ask('EVAL', "return redis.call('XADD', 'events', '4-0', 'v', string.char(255, 128))", '0')
   await untilShown(worker, 'events/status', 'ottla.stream.value.type=bytes')
   await worker.ask('PATCH', '/connectors/events/config', { 'ottla.stream.value.type': 'bytes' })
