@@ -136,6 +136,7 @@ export const stages: readonly Stage[] = [
   }),
   interop('connect/mongodb', 90, { covers: ['packages/services/connect/src/connectors/mongodb/'] }),
   interop('connect/mysql', 90, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/mysql-recovery', 110, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
   interop('connect/mysql-tables', 70, {
     covers: ['packages/services/connect/src/connectors/jdbc/'],
     relatedTo: CONNECT,

@@ -10,7 +10,7 @@ import { incrementalSnapshots } from './checks/incremental-snapshots.ts'
 import { postgresComparison } from './checks/postgres-comparison.ts'
 import { sameValues } from './checks/same-values.ts'
 import { startPostgres } from './servers/postgres.ts'
-import { create, LIMIT_MS, untilShown, valuesOf } from './stage.ts'
+import { create, LIMIT_MS, untilShown, valuesOf, whileStopped } from './stage.ts'
 import { SHORT_GROUP_SESSIONS, startWorker } from './workers.ts'
 
 const [broker, postgres] = await Promise.all([freshStart(SHORT_GROUP_SESSIONS), startPostgres()])
@@ -53,4 +53,32 @@ test('a restored cluster does not skip the changes that its slot has passed', as
   await using kafka = new Kafka({ brokers: [restored.bootstrap], logger: 'error' })
   const hasLateRow = (values: Iterable<string>): boolean => [...values].join().includes('after the backup')
   expect(hasLateRow(await valuesOf(kafka, 'shop.public.visits', hasLateRow))).toBe(true)
+})
+
+test('sources notice an offset that is ahead of the database, as after its restore', async () => {
+  const worker = await startWorker('ottla', 'ahead', broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  await postgres.sql('CREATE TABLE ahead (id bigserial PRIMARY KEY); INSERT INTO ahead VALUES (1), (2), (3)')
+  await create(worker, 'polled', {
+    'connector.class': 'JdbcSource',
+    'connection.url': `jdbc:postgresql://127.0.0.1:${postgres.port}/postgres`,
+    'connection.user': postgres.changes['database.user']!,
+    'connection.password': postgres.changes['database.password']!,
+    'table.whitelist': 'ahead',
+    mode: 'incrementing',
+    'poll.interval.ms': '100',
+    'table.poll.interval.ms': '100',
+  })
+  await untilShown(worker, 'polled/offsets', '"incrementing":3')
+  await whileStopped(worker, 'polled', () => postgres.sql('DELETE FROM ahead WHERE id > 1'))
+  await untilShown(worker, 'polled/status', 'ends before the offset 3')
+  await postgres.sql('INSERT INTO ahead VALUES (2)')
+  await untilShown(worker, 'polled/status', 'has new rows that were not sent')
+
+  const names = { 'topic.prefix': 'ahead', 'slot.name': 'ahead', 'publication.name': 'ahead' }
+  await create(worker, 'ahead', { ...postgres.changes, ...names, 'table.include.list': 'public.ahead' })
+  await untilShown(worker, 'ahead/offsets', 'lsn')
+  const offsets = [{ partition: { server: 'ahead' }, offset: { lsn: 2 ** 40 } }]
+  await whileStopped(worker, 'ahead', () => worker.ask('PATCH', '/connectors/ahead/offsets', { offsets }))
+  await untilShown(worker, 'ahead/status', 'log ends before the offset')
 })

@@ -40,6 +40,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/mirror-maker': ['kafka', 'mirror-maker'],
   'connect/mongodb': ['kafka-connect', 'mongodb', 'mongo-kafka'],
   'connect/mysql': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
+  'connect/mysql-recovery': ['mariadb', 'mysql'],
   'connect/mysql-tables': ['mariadb', 'mysql'],
   'connect/mysql-values': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
   'connect/opensearch': ['opensearch'],

@@ -1,6 +1,6 @@
 // A server of MariaDB or MySQL on a free port with a temporary directory.
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
@@ -14,6 +14,8 @@ export interface MariaDb {
   readonly sql: (text: string) => Promise<string>
   /** The settings of a connector that follows the log. */
   readonly changes: Readonly<Record<string, string>>
+  /** Copies the data directory during a restart. Resolves to a function that restores the copy. */
+  readonly backUp: () => Promise<() => Promise<void>>
   readonly stop: () => Promise<void>
 }
 
@@ -55,7 +57,8 @@ export async function startMariaDb(kind: 'mariadb' | 'mysql' = 'mariadb'): Promi
   await succeed(installer, ...installing, data, user)
   const network = [`--port=${port}`, '--bind-address=127.0.0.1', socket]
   const log = ['--log-bin=log', '--server-id=1', '--innodb-flush-log-at-trx-commit=0']
-  const child = startChild(server, [...serving, data, user, ...network, ...log])
+  const start = () => startChild(server, [...serving, data, user, ...network, ...log])
+  let child = start()
   const sql = (text: string, database = 'shop'): Promise<string> =>
     succeed(
       'mariadb',
@@ -75,8 +78,19 @@ export async function startMariaDb(kind: 'mariadb' | 'mysql' = 'mariadb'): Promi
       () => undefined,
     )
   await outsideStart(until(`${kind} serves`, 60_000, look, () => child.output()))
+  const copyDuringRestart = async (from: string, to: string): Promise<void> => {
+    await stopChild(child)
+    rmSync(join(dir, to), { recursive: true, force: true })
+    cpSync(join(dir, from), join(dir, to), { recursive: true })
+    child = start()
+    await until(`${kind} serves again`, 60_000, look, () => child.output())
+  }
   return {
     port,
+    backUp: async () => {
+      await copyDuringRestart('data', 'backup')
+      return () => copyDuringRestart('backup', 'data')
+    },
     sql: (text) => sql(text),
     changes: {
       'connector.class': connector,

@@ -19,10 +19,12 @@ export class EventQueue<T> {
 
   /** True if all messages were processed. */
   get isIdle(): boolean {
-    return !this.#isBusy && this.#buffered.length === 0
+    return this.#error === null && !this.#isBusy && this.#buffered.length === 0
   }
 
   push(message: T, flow: FlowControl): void {
+    // A message after an undecodable one would move the offset past it.
+    if (this.#error !== null) return
     this.#buffered.push(message)
     if (this.#buffered.length > MAX_BUFFERED && !this.#isPaused) {
       this.#isPaused = true

@@ -46,3 +46,35 @@ it('resumes after the stored offset, waits for a busy server, and fails if the s
   expect(seen).toEqual(['8', '9', `${host} responded with 503`, '10'])
   expect(asked).toEqual(['/?after=7', '/?after=9', '/?after=9', '/?after=10'])
 })
+
+it('warns if the server ends before the stored offset', async () => {
+  let ids = [1, 2, 3]
+  const server = createServer(({ url }, response) => {
+    response.end(JSON.stringify(ids.filter((id) => id > Number(url!.slice(1))).map((id) => ({ id }))))
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => server.close().closeAllConnections())
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/\${offset}`
+  let stored: SourceRecord['offset'] | null = null
+  const statusAfterStart = async (): Promise<string | null> => {
+    let status: string | null = null
+    const chunks = (httpSource as SourceConnector).read({
+      config: readConfig(httpSource.config, { 'http.url': url, topic: 't', 'offset.field': 'id' }),
+      name: 'web',
+      signal: new AbortController().signal,
+      logger: null as never,
+      reportRetry: (reason) => (status = reason),
+      props: {},
+      offsetOf: () => stored,
+      onStored: () => {},
+    })
+    for await (const records of chunks) {
+      stored = (records as SourceRecord[]).at(-1)?.offset ?? stored
+      break
+    }
+    return status
+  }
+  expect([await statusAfterStart(), await statusAfterStart()]).toEqual([null, null])
+  ids = [1, 2]
+  expect(await statusAfterStart()).toContain('no longer has the item 3')
+})

@@ -43,14 +43,29 @@ export const httpSource: Connector = sourceConnector({
     // The address may contain a password, so it is not stored.
     const source = { topic: settings.topic }
     let offset = (context.offsetOf(source)?.['offset'] as string | undefined) ?? settings['offset.initial']
+    let previous = (context.offsetOf(source)?.['previous'] as string | undefined) ?? null
+    let warning: string | null = null
     async function* read(): AsyncIterable<readonly SourceRecord[]> {
+      let isNewConnection = true
       while (!signal.aborted) {
         const requestedOffset = offset
         const records = (await fetchItems(settings, requestedOffset, signal)).map((value) => {
-          if (settings['offset.field'] !== '') offset = textAt(value, settings['offset.field'])
+          const next = settings['offset.field'] === '' ? offset : textAt(value, settings['offset.field'])
+          if (next !== offset) previous = offset
+          offset = next
           const key = settings['key.field'] === '' ? null : textAt(value, settings['key.field'])
-          return { topic: settings.topic, key, value, source, offset: { offset } }
+          return {
+            topic: settings.topic,
+            key,
+            value,
+            source,
+            offset: { offset, ...(previous !== null && { previous }) },
+          }
         })
+        if (records.length > 0) warning = null
+        else if (isNewConnection && previous !== null && (await endsAt(settings, previous, signal)))
+          warning = `the server no longer has the item ${offset}. That is harmless if it was deleted. Reset or lower the connector's offset if the server was restored, or new items will be skipped`
+        isNewConnection = false
         // Some servers also return the item with the offset of the request.
         yield settings['offset.field'] === ''
           ? records
@@ -58,9 +73,21 @@ export const httpSource: Connector = sourceConnector({
         if (offset === requestedOffset) await pause(settings['poll.interval.ms'], signal)
       }
     }
-    return withReconnect(context, read, (error) => error instanceof RetriableError, 'the web server')
+    const reportRetry = (reason: string | null): void => context.reportRetry(reason ?? warning)
+    return withReconnect({ signal, reportRetry }, read, (error) => error instanceof RetriableError, 'the web server')
   },
 })
+
+/** True if the server has no item after `offset`. A server may reject an old offset, which proves nothing. */
+async function endsAt(settings: Settings, offset: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    return (await fetchItems(settings, offset, signal)).every(
+      (item) => textAt(item, settings['offset.field']) === offset,
+    )
+  } catch {
+    return false
+  }
+}
 
 async function fetchItems(settings: Settings, offset: string, signal: AbortSignal): Promise<readonly unknown[]> {
   const {

@@ -223,6 +223,8 @@ export class MySql implements Database {
       password: this.#password ?? searchParams.get('password') ?? decodeURIComponent(password),
       database: decodeURIComponent(pathname.slice(1)),
       connectTimeout: CONNECT_TIMEOUT_MS,
+      // A reader of the binary log never writes, so only keepalive reveals a server that has vanished in a failover.
+      keepAliveInitialDelay: KEEPALIVE_DELAY_MS,
       charset: 'utf8mb4',
       supportBigNumbers: true,
       // MySQL generates a self-signed certificate. As in Connector/J, only the verify modes check it.
@@ -244,6 +246,8 @@ export class MySql implements Database {
     return connection
   }
 }
+
+const KEEPALIVE_DELAY_MS = 30_000
 
 /** The mode names of MariaDB's driver, and the legacy values of MySQL's. */
 const TLS_MODES: Readonly<Record<string, string>> = {

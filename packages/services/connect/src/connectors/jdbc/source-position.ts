@@ -33,6 +33,11 @@ export class Position {
     this.#completedTime = this.#lastTime
   }
 
+  /** null until a row has been read, in this run or an earlier one. */
+  get lastId(): string | null {
+    return this.#lastId === String(this.#config['incrementing.initial']) ? null : this.#lastId
+  }
+
   /** Selects the rows after this position. `now` is the time of the database. */
   select(from: string, now: bigint): string {
     const all = `SELECT * FROM ${from}`
@@ -77,7 +82,7 @@ export class Position {
 }
 
 /** Returns a number that keeps its full precision in the offset's JSON. */
-function numberOf(text: string): unknown {
+export function numberOf(text: string): unknown {
   if (!/^-?\d+(?:\.\d+)?$/.test(text))
     throw new ConfigError('incrementing.column.name must name a column that has a number in each row')
   return Number.isSafeInteger(Number(text)) ? Number(text) : jsonNumber(text)

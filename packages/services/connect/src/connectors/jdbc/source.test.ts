@@ -22,6 +22,7 @@ async function read(
   props: Record<string, string>,
   wanted: number,
   offset: Fields | null = null,
+  reportRetry: (reason: string | null) => void = () => {},
 ): Promise<SourceRecord[]> {
   const stop = new AbortController()
   const config = readConfig(source.config, { 'topic.prefix': 'db-', 'poll.interval.ms': '1', ...props })
@@ -31,7 +32,7 @@ async function read(
     config,
     name: 'source',
     signal: stop.signal,
-    reportRetry: () => {},
+    reportRetry,
     logger: { log: () => {} } as never,
     props: {},
     offsetOf: () => offset,
@@ -133,4 +134,27 @@ it('chooses among the tables of several schemas', () => {
   expect(() => chosen({ 'table.whitelist': 'crop' })).toThrow('may be north.crop or south.crop')
   expect(() => chosen({})).toThrow('would share a topic')
   expect(() => chosen({ 'catalog.pattern': 'other', 'table.whitelist': 'crop' })).toThrow('there is no table crop')
+})
+
+it.each([
+  ['is restored and reuses an id', 4, expect.stringContaining('not sent, such as "id" = 4')],
+  ['has only deleted its newest rows', 6, null],
+])('keeps running and reports its doubts if a table %s', async (_, nextId, finalStatus: unknown) => {
+  const { run, url } = database()
+  run(GOODS)
+  const props = {
+    'connection.url': url,
+    mode: 'incrementing',
+    'incrementing.column.name': 'id',
+    'table.poll.interval.ms': '1',
+    'poll.interval.ms': '5',
+  }
+  const statuses: (string | null)[] = []
+  const ids = [nextId, 7, 8, 9]
+  await read(props, 3, { incrementing: 5 }, (status) => {
+    statuses.push(status)
+    run(`INSERT INTO goods VALUES (${ids.shift()}, 'new')`)
+  })
+  expect(statuses[0]).toContain('goods ends before the offset 5')
+  expect(statuses.at(-1)).toEqual(finalStatus)
 })

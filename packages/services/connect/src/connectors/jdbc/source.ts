@@ -9,6 +9,9 @@ import { queryOf, sourceConfig, validateSourceConfig } from './source-config.ts'
 import { namesOf, selectTables } from './source-tables.ts'
 import { TableQuerier } from './table-querier.ts'
 
+/** The task status is a single record. */
+const MAX_WARNINGS = 100
+
 export const jdbcSource: Connector = sourceConnector({
   class: 'io.confluent.connect.jdbc.JdbcSourceConnector',
   aliases: ['io.aiven.connect.jdbc.JdbcSourceConnector'],
@@ -25,14 +28,18 @@ export const jdbcSource: Connector = sourceConnector({
     const { config, signal } = context
     const database = await openDatabase(config)
     const monitor = new TableMonitor(context, database)
+    let isNewConnection = true
     try {
       for (let retriesLeft = retryLimit(config); !signal.aborted; ) {
         try {
           const current = await monitor.current()
-          for (const querier of current) yield* querier.read()
+          for (const querier of current) yield* querier.read(isNewConnection)
+          isNewConnection = false
           retriesLeft = retryLimit(config)
-          context.reportRetry(current.length === 0 ? 'the settings match no table' : null)
+          const warnings = current.flatMap(({ warning }) => warning ?? []).slice(0, MAX_WARNINGS)
+          context.reportRetry(current.length === 0 ? 'the settings match no table' : warnings.join('\n') || null)
         } catch (error) {
+          isNewConnection = true
           if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped()))
             await backOffOrThrow(error, database, context, retriesLeft--)
           continue

@@ -5,6 +5,7 @@ import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { microsOf } from '../debezium/times.ts'
 import { type Column, type Database, type ListedTable, type Page, quoteIdentifier } from './database.ts'
+import { IdReuseDetector } from './id-reuse.ts'
 import { queryOf, type sourceConfig } from './source-config.ts'
 import { type OffsetColumns, Position } from './source-position.ts'
 import { mappedColumns, namesOf } from './source-tables.ts'
@@ -21,6 +22,8 @@ export class TableQuerier {
   readonly #source: Fields
   readonly #zone: DatabaseZone
   #position: Position | null = null
+  #idReuse: IdReuseDetector | null = null
+  #nextIdCheckMs = 0
 
   /** Without a table, polls the custom query. The offset is independent of the query text, so users can edit it. */
   constructor(context: Context, database: Database, table: ListedTable | null) {
@@ -36,15 +39,37 @@ export class TableQuerier {
         : [table.schema, table.name].filter(Boolean).map(quoteIdentifier).join('.')
   }
 
+  get warning(): string | null {
+    return this.#idReuse?.warning ?? null
+  }
+
+  get #label(): string {
+    return this.#table === null ? 'the query' : namesOf(this.#table)[0]!
+  }
+
   /** The rows that are new since the last call. */
-  async *read(): AsyncIterable<readonly SourceRecord[]> {
+  async *read(isNewConnection: boolean): AsyncIterable<readonly SourceRecord[]> {
     const { config } = this.#context
-    this.#position ??= new Position(config, await this.#findOffsetColumns(), this.#zone, this.#storedOffset())
+    this.#position ??= await this.#start()
+    const { lastId } = this.#position
+    if (lastId !== null && (isNewConnection || Date.now() >= this.#nextIdCheckMs)) {
+      await this.#idReuse?.check(lastId, isNewConnection)
+      this.#nextIdCheckMs = Date.now() + config['table.poll.interval.ms']
+    }
     const now = config.mode.includes('timestamp') ? await this.#now() : 0n
     const sql = `${this.#position.select(this.#fromClause, now)} ${config['query.suffix']}`
     for await (const page of this.#database.pages(sql, config['batch.max.rows']))
       yield this.#records(page, this.#position)
     this.#position.end()
+  }
+
+  async #start(): Promise<Position> {
+    const { config } = this.#context
+    const columns = await this.#findOffsetColumns()
+    // In the other modes, rows that are written after a restore have later timestamps, and are found.
+    if (config.mode === 'incrementing')
+      this.#idReuse = new IdReuseDetector(this.#database, this.#label, this.#fromClause, columns.id!.name)
+    return new Position(config, columns, this.#zone, this.#storedOffset())
   }
 
   async #now(): Promise<bigint> {
@@ -62,7 +87,7 @@ export class TableQuerier {
   async #findOffsetColumns(): Promise<OffsetColumns> {
     const { config, logger } = this.#context
     if (config.mode === 'bulk') return { id: null, times: [] }
-    const label = this.#table === null ? 'the query' : namesOf(this.#table)[0]!
+    const label = this.#label
     const declared = this.#table === null ? [] : await this.#database.columns(label)
     const columns = await this.#database.describe(`SELECT * FROM ${this.#fromClause} WHERE 1 = 0`)
     const named = (

@@ -1,5 +1,5 @@
 /** Queries the current table definitions of MySQL or MariaDB. */
-import { ConfigError } from '../../../errors.ts'
+import { ConfigError, RetriableError } from '../../../errors.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
 import type { TableFilter, TableId } from '../table-filter.ts'
@@ -9,8 +9,8 @@ import { decoderOf } from './charsets.ts'
 import { SchemaHistory, SEQUENCE, type Statement } from './ddl/history.ts'
 import type { TableDefinition } from './ddl/table.ts'
 import { SqlMode } from './ddl/tokens.ts'
-import type { MySqlPosition } from './position.ts'
-import { endOfLog, type Server } from './server.ts'
+import { FIRST_POSITION, type MySqlPosition } from './position.ts'
+import { endOfLog, resumesByGtid, type Server } from './server.ts'
 
 const SYSTEM_DATABASES = ['mysql', 'information_schema', 'performance_schema', 'sys']
 const TABLES_QUERY = `
@@ -102,12 +102,22 @@ export class MySqlCatalog {
     if (isNew) for (const name of changed.values()) history.set(name, null)
   }
 
+  /** Reads the id of a log file from its first event. */
+  async fileIdOf(file: string): Promise<string> {
+    const start = { file, position: FIRST_POSITION, gtids: null }
+    const request = { start, server: 0, isRead: () => false, includesQueries: false }
+    for await (const events of binlogEvents(this.#openConnection(), request, this.#signal)) {
+      for (const { body } of events) if (body?.kind === 'format') return body.fileId
+    }
+    throw new RetriableError(`the server did not send the start of ${file}`)
+  }
+
   async #changedAfter(position: MySqlPosition): Promise<ReadonlyMap<string, TableId>> {
     const changed = new Map<string, TableId>()
     const end = await endOfLog(this.#database, this.server)
     if (end.file === position.file && end.position === position.position && end.gtids === position.gtids) return changed
     const scratch = new SchemaHistory(this.server)
-    const start = this.server.resumesByGtid ? position : { ...position, gtids: '' }
+    const start = resumesByGtid(this.server, position) ? position : { ...position, gtids: null }
     const request = { start, server: 0, isRead: () => false, includesQueries: false }
     for await (const events of binlogEvents(this.#openConnection(), request, this.#signal)) {
       for (const { body } of events) {

@@ -1,6 +1,7 @@
 /** Change data capture for MySQL and MariaDB, compatible with Debezium's settings, records and offsets. */
+import type { Logger } from '@ottla/base'
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
-import { ConfigError } from '../../../errors.ts'
+import { ConfigError, RetriableError } from '../../../errors.ts'
 import { MySql } from '../../jdbc/mysql.ts'
 import { withReconnect } from '../../reconnect.ts'
 import { ChangeStream, type Records } from '../change-stream.ts'
@@ -10,13 +11,16 @@ import { TableFilter } from '../table-filter.ts'
 import { binlogEvents } from './binlog/stream.ts'
 import { MySqlCatalog } from './catalog.ts'
 import { isRecovery, type MySqlConfig, mySqlConfig, validateMySqlConfig } from './config.ts'
+import { findGap } from './continuity.ts'
 import { MySqlLog } from './log.ts'
 import { otherMySqlSettings } from './other-settings.ts'
 import { type MySqlPosition, mySqlOffsetOf, mySqlPositionOf } from './position.ts'
-import { hasLogFrom, inspectServer, type Server } from './server.ts'
+import { inspectServer, resumesByGtid } from './server.ts'
 import { readMySqlSnapshot, snapshotDatabase } from './snapshot.ts'
 import { type ConnectorName, MYSQL_VERSION, sourceSchemaOf } from './source-info.ts'
 import { MySqlTables } from './tables.ts'
+
+const CANNOT_READ_BINLOG = 1236
 
 export const mySqlChanges: Connector = defineConnector('mysql', 'MySqlConnector')
 export const mariaDbChanges: Connector = defineConnector('mariadb', 'MariaDbConnector')
@@ -42,6 +46,7 @@ function defineConnector(connector: ConnectorName, name: string): Connector {
 class Capture {
   readonly #connector: ConnectorName
   readonly #signal: AbortSignal
+  readonly #logger: Logger
   readonly #config: MySqlConfig
   readonly #database: MySql
   readonly #filter: TableFilter
@@ -53,6 +58,7 @@ class Capture {
     const { config } = context
     this.#connector = connector
     this.#signal = context.signal
+    this.#logger = context.logger
     this.#config = config
     this.#database = openConnection(config)
     const databases = [config['database.include.list'], config['database.exclude.list']] as const
@@ -74,10 +80,11 @@ class Capture {
   async *read(): AsyncIterable<Records> {
     const database = this.#database
     const config = this.#config
+    let catalog: MySqlCatalog | null = null
     try {
       const server = await inspectServer(database)
-      const isLost = await this.#checkPosition(server)
-      const catalog = new MySqlCatalog(database, server, this.#filter, () => openConnection(config), this.#signal)
+      catalog = new MySqlCatalog(database, server, this.#filter, () => openConnection(config), this.#signal)
+      const isLost = await this.#checkPosition(catalog)
       const tables = new MySqlTables(config, this.#connector, this.#filter, catalog, this.#position?.history ?? '')
       const { readsRows, followsLog } = snapshotPlan(config)
       this.#position ??= yield* readMySqlSnapshot(database, catalog, config, tables, readsRows || isLost)
@@ -88,29 +95,39 @@ class Capture {
       const offset = mySqlOffsetOf(start, Math.floor(Date.now() / 1000))
       if (start.history !== this.#position.history) yield [{ source: { server: config['topic.prefix'] }, offset }]
       yield* this.#stream.follow(this.#changes(tables, start), offset, snapshotDatabase(database, catalog, tables))
+    } catch (error) {
+      if ((error as { errno?: number }).errno === CANNOT_READ_BINLOG && catalog !== null)
+        await this.#reconnectIfGap(catalog)
+      throw error
     } finally {
       await database.close()
     }
   }
 
-  /** Returns true if the binary log was purged past the position, which requires a new snapshot. */
-  async #checkPosition(server: Server): Promise<boolean> {
-    if (this.#position === null || (await hasLogFrom(this.#database, server, this.#position))) return false
-    const { file } = this.#position
+  /** Returns true if the binary log does not continue at the position, which requires a new snapshot. */
+  async #checkPosition(catalog: MySqlCatalog): Promise<boolean> {
+    const gap = this.#position === null ? null : await findGap(this.#database, catalog, this.#position)
+    if (gap === null) return false
     if (!snapshotPlan(this.#config).recovers) {
-      throw new ConfigError(
-        `the server has removed ${file}, so changes are missing. With snapshot.mode=when_needed, the connector reads the tables again`,
-      )
+      const message = `${gap.reason}. With snapshot.mode=when_needed, the connector reads the tables again`
+      throw gap.mayClose === true ? new RetriableError(message) : new ConfigError(message)
     }
+    this.#logger.log('warn', 'the tables are read again', { reason: gap.reason })
     this.#position = null
     return true
+  }
+
+  /** The log can also be reset or purged while it is being read. `#checkPosition` then decides what to do. */
+  async #reconnectIfGap(catalog: MySqlCatalog): Promise<void> {
+    const gap = this.#position === null ? null : await findGap(this.#database, catalog, this.#position)
+    if (gap !== null) throw new RetriableError(gap.reason)
   }
 
   async *#changes(tables: MySqlTables, start: MySqlPosition): AsyncIterable<readonly StreamItem[]> {
     const { catalog } = tables
     const log = new MySqlLog(this.#config, tables, start)
     const request = {
-      start: catalog.server.resumesByGtid ? start : { ...start, gtids: '' },
+      start: resumesByGtid(catalog.server, start) ? start : { ...start, gtids: null },
       server: this.#config['database.server.id'],
       isRead: catalog.isCaptured.bind(catalog),
       includesQueries: this.#config['include.query'] && catalog.server.isMariaDb,

@@ -63,7 +63,7 @@ const LOG: readonly BinlogEvent[] = [
   mapped(55),
   insert(60, 'd'),
   event(70, { kind: 'rotate', file: 'log.2' }),
-  event(4, null),
+  event(4, { kind: 'format', fileId: '1@1' }),
   event(10, { kind: 'begin', gtid: '0-1-7' }),
   mapped(15),
   insert(20, 'e'),

@@ -1,6 +1,6 @@
 /** Turns the events of the binary log into records. */
 import type { Fields } from '../../../data/values.ts'
-import { ConfigError } from '../../../errors.ts'
+import { ConfigError, RetriableError } from '../../../errors.ts'
 import type { CapturedTable, Checkpoint, StreamItem } from '../envelope.ts'
 import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog/events.ts'
 import { statementOf } from './catalog.ts'
@@ -8,12 +8,10 @@ import type { MySqlConfig } from './config.ts'
 import { SEQUENCE, type Statement } from './ddl/history.ts'
 import { writtenTables } from './ddl/written-tables.ts'
 import { Gtids } from './gtids.ts'
-import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
+import { FIRST_POSITION, type MySqlPosition, mySqlOffsetOf } from './position.ts'
+import { resumesByGtid } from './server.ts'
 import type { MySqlOrigin } from './source-info.ts'
 import type { MySqlTables } from './tables.ts'
-
-/** Each file starts with a four-byte magic number. The server rejects earlier positions. */
-const FIRST_POSITION = 4
 
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
 
@@ -32,6 +30,8 @@ export class MySqlLog {
   /** The number of the event in its transaction. */
   #eventIndex = 0
   #position: MySqlPosition
+  /** The position moves to this file only once its id is known. */
+  #nextFile: string
 
   /** The schema history of `tables` must correspond to `start`. */
   constructor(config: MySqlConfig, tables: MySqlTables, start: MySqlPosition) {
@@ -39,6 +39,7 @@ export class MySqlLog {
     this.#tables = tables
     this.#source = { server: config['topic.prefix'] }
     this.#position = start
+    this.#nextFile = start.file
     this.#gtids = new Gtids(start.gtids)
   }
 
@@ -55,11 +56,11 @@ export class MySqlLog {
       case undefined:
         return []
       case 'rotate':
-        if (body.file === this.#position.file) return []
-        this.#endTransaction()
-        this.#moveTo(body.file, FIRST_POSITION)
+        this.#nextFile = body.file
+        return []
+      case 'format':
         // Report progress, because the server may purge the previous file before a captured table changes.
-        return [this.#checkpoint(second)]
+        return this.#enterFile(body.fileId) ? [this.#checkpoint(second)] : []
       case 'begin':
         this.#beginTransaction(position, body.gtid)
         this.#commitUs = body.micros ?? null
@@ -84,13 +85,31 @@ export class MySqlLog {
     }
   }
 
+  /** Returns true if the position has changed. */
+  #enterFile(fileId: string): boolean {
+    const current = this.#position
+    if (this.#nextFile === current.file) {
+      if (current.fileId === fileId) return false
+      if (current.fileId === '') {
+        this.#position = { ...current, fileId }
+        return true
+      }
+      if (!resumesByGtid(this.#tables.catalog.server, current))
+        throw new RetriableError(`${current.file} was replaced while the connector was connecting`)
+    }
+    // After a failover, this repeats the interrupted transaction, which a replica may split into different events.
+    this.#endTransaction()
+    this.#moveTo({ file: this.#nextFile, fileId }, FIRST_POSITION)
+    return true
+  }
+
   #beginTransaction(position: number, gtid: string | null): void {
     this.#endTransaction()
     this.#gtid = gtid
     this.#eventIndex = 0
     // A restart rereads the interrupted transaction, and skips the rows that were already sent.
-    if (position === this.#position.position) return
-    this.#moveTo(this.#position.file, position)
+    if (position !== this.#position.position) this.#moveTo(this.#position, position)
+    this.#position = { ...this.#position, gtid: gtid ?? '' }
   }
 
   /** Completes the current transaction. */
@@ -102,8 +121,17 @@ export class MySqlLog {
   }
 
   /** A restart reads the whole transaction again, so its offsets have the history from before its statements. */
-  #moveTo(file: string, position: number): void {
-    this.#position = { file, position, gtids: this.#gtids.text, event: 0, row: 0, history: this.#tables.history.text }
+  #moveTo({ file, fileId }: Pick<MySqlPosition, 'file' | 'fileId'>, position: number): void {
+    this.#position = {
+      file,
+      fileId,
+      position,
+      gtid: '',
+      gtids: this.#gtids.text,
+      event: 0,
+      row: 0,
+      history: this.#tables.history.text,
+    }
   }
 
   #checkpoint(second: number): Checkpoint {

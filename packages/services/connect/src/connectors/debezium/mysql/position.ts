@@ -1,8 +1,15 @@
 /** The stored offsets of Debezium's connector: how far the binary log was read. */
 import type { Fields } from '../../../data/values.ts'
 
+/** Each file starts with a four-byte magic number. The server rejects earlier positions. */
+export const FIRST_POSITION = 4
+
 export interface MySqlPosition {
   readonly file: string
+  /** Distinguishes files with the same name, which a reset, a restore or another server produces. Empty if unknown. */
+  readonly fileId: string
+  /** The GTID of the transaction. Empty if it has none, or has not begun. */
+  readonly gtid: string
   /** Where the transaction begins. */
   readonly position: number
   /** The earlier transactions, as a string for `Gtids`. */
@@ -19,14 +26,22 @@ export interface MySqlPosition {
  * users can edit offsets. Debezium ignores the field.
  */
 const HISTORY_FIELD = 'ottla_schema_history'
+/** Holds `fileId` and `gtid`, and is likewise void once the position is edited. */
+const IDENTITY_FIELD = 'ottla_binlog'
 
 /** null if no snapshot was completed. */
 export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
   if (offset === null || (offset['snapshot'] ?? null) !== null) return null
   const positionPrefix = `${String(offset['file'])}:${Number(offset['pos'])}:`
-  const history = (offset[HISTORY_FIELD] as string | undefined) ?? ''
+  const extension = (field: string): string => {
+    const text = offset[field]
+    return typeof text === 'string' && text.startsWith(positionPrefix) ? text.slice(positionPrefix.length) : ''
+  }
+  const [fileId = '', gtid = ''] = extension(IDENTITY_FIELD).split(',')
   return {
-    history: history.startsWith(positionPrefix) ? history.slice(positionPrefix.length) : '',
+    history: extension(HISTORY_FIELD),
+    fileId,
+    gtid,
     file: String(offset['file']),
     position: Number(offset['pos']),
     gtids: (offset['gtids'] as string | undefined) ?? '',
@@ -35,13 +50,17 @@ export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
   }
 }
 
-export function mySqlOffsetOf({ file, position, gtids, event, row, history }: MySqlPosition, second: number): Fields {
+export function mySqlOffsetOf(
+  { file, fileId, position, gtid, gtids, event, row, history }: MySqlPosition,
+  second: number,
+): Fields {
   return {
     ts_sec: second,
     file,
     pos: position,
     ...(gtids === '' ? {} : { gtids }),
     ...(event === 0 ? {} : { event, row }),
+    ...(fileId === '' ? {} : { [IDENTITY_FIELD]: `${file}:${position}:${fileId},${gtid}` }),
     ...(history === '' ? {} : { [HISTORY_FIELD]: `${file}:${position}:${history}` }),
   }
 }

@@ -57,17 +57,19 @@ export async function endOfLog(database: MySql, { isMariaDb, logStatusQuery }: S
   const [status] = await database.query(logStatusQuery)
   const [found] = await database.query(`SELECT @@global.${isMariaDb ? 'gtid_binlog_pos' : 'gtid_executed'} AS gtids`)
   const gtids = String(found!['gtids']).replaceAll('\n', '')
-  return { file: String(status!['File']), position: Number(status!['Position']), gtids, event: 0, row: 0, history: '' }
+  return {
+    file: String(status!['File']),
+    position: Number(status!['Position']),
+    fileId: '',
+    gtid: '',
+    gtids,
+    event: 0,
+    row: 0,
+    history: '',
+  }
 }
 
-/** False if the server has removed changes after this position. */
-export async function hasLogFrom(
-  database: MySql,
-  { resumesByGtid }: Server,
-  { file, gtids }: MySqlPosition,
-): Promise<boolean> {
-  if (!resumesByGtid || gtids === '')
-    return (await database.query('SHOW BINARY LOGS')).some((one) => one['Log_name'] === file)
-  const [row] = await database.query('SELECT gtid_subset(@@global.gtid_purged, $1) AS known', [gtids])
-  return Number(row!['known']) === 1
+/** Whether the server finds this position by its GTIDs. The set is empty during a server's first transaction. */
+export function resumesByGtid(server: Server, { gtid, gtids }: MySqlPosition): boolean {
+  return server.resumesByGtid && (gtids !== '' || gtid !== '')
 }

@@ -5,7 +5,7 @@ import type { MySql } from '../../jdbc/mysql.ts'
 import type { Records } from '../change-stream.ts'
 import type { CapturedTable, TextRow } from '../envelope.ts'
 import type { SnapshotDatabase } from '../snapshot/chunks.ts'
-import { columnReorderer, withSnapshotMarkers } from '../snapshot/plan.ts'
+import { columnReorderer, snapshotPlan, withSnapshotMarkers } from '../snapshot/plan.ts'
 import type { CurrentTable, MySqlCatalog } from './catalog.ts'
 import { literalOf, selectExpression } from './columns.ts'
 import type { MySqlConfig } from './config.ts'
@@ -33,7 +33,9 @@ export async function* readMySqlSnapshot(
   const [now] = await database.query('SELECT unix_timestamp() AS second')
   if (locking !== 'extended') await database.query('UNLOCK TABLES')
   const second = Number(now!['second'])
-  const position = { ...end, history: tables.history.text }
+  // A snapshot alone must not need the privilege to read the log.
+  const fileId = snapshotPlan(config).followsLog ? await catalog.fileIdOf(end.file) : ''
+  const position = { ...end, fileId, history: tables.history.text }
   const origin = { ...end, micros: BigInt(second) * 1_000_000n, server: 0, thread: null, gtid: null, query: null }
   const source = { server: config['topic.prefix'] }
   const during = { source, offset: { ...mySqlOffsetOf(end, second), snapshot: 'INITIAL' } }

@@ -15,7 +15,7 @@ import { otherPostgresSettings } from './other-settings.ts'
 import { offsetOf, type Position, positionOf } from './position.ts'
 import { preparePublication } from './publication.ts'
 import { Replication } from './replication.ts'
-import { createSlot, dropSlot, dropTemporarySlot, isSlotAhead, slotState, temporarySlot } from './slot.ts'
+import { createSlot, dropSlot, dropTemporarySlot, endsBefore, isSlotAhead, slotState, temporarySlot } from './slot.ts'
 import { readSnapshot, snapshotDatabase } from './snapshot.ts'
 import { VERSION } from './source-info.ts'
 import { PostgresTables } from './tables.ts'
@@ -130,6 +130,8 @@ class Capture {
     const slot = this.#config['slot.name']
     if (this.#position === null) return null
     if (!isSlotReady) return `the database has no log any more for the slot ${slot}, so changes are missing`
+    if (await endsBefore(connection, this.#position.commit))
+      return "the database's log ends before the offset, so it was restored or replaced, and new changes would be skipped"
     // Within one cluster, a slot is ahead only if it has skipped changes of other tables.
     if (!this.#isForeignOffset || this.#context.props['offset.mismatch.strategy'] !== undefined) return null
     if (!(await isSlotAhead(connection, this.#config, this.#position.commit))) return null

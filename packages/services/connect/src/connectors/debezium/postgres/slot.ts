@@ -37,6 +37,15 @@ export async function isSlotAhead(
   return rows.length > 0
 }
 
+/** Whether the server's log ends before `lsn`. A standby does not count, because it may only be lagging. */
+export async function endsBefore(connection: PostgresConnection, lsn: bigint): Promise<boolean> {
+  const rows = await connection.query(
+    'SELECT 1 WHERE CASE WHEN pg_is_in_recovery() THEN false ELSE pg_current_wal_insert_lsn() < $1::pg_lsn END',
+    [formatLsn(lsn)],
+  )
+  return rows.length > 0
+}
+
 /** The slot outlives the connection, and makes the server retain WAL. */
 export async function createSlot(replication: PostgresConnection, name: string): Promise<SlotSnapshot> {
   return await create(replication, `"${name}"`)

@@ -40,6 +40,8 @@ export interface RowsEvent {
 export type BinlogBody =
   /** The next events are in this file. */
   | { readonly kind: 'rotate'; readonly file: string }
+  /** Follows each rotation, also if reading starts within the file. `fileId` is `SERVER_ID@CREATION_SECOND`. */
+  | { readonly kind: 'format'; readonly fileId: string }
   /** `micros` is the time of the commit, in epoch microseconds. */
   | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint }
   /** In MySQL, the statement BEGIN follows. */
@@ -110,7 +112,11 @@ export class BinlogReader {
     const size = cursor.uint(4)
     const next = cursor.uint(4)
     cursor.skip(2)
-    return { second, server, position: next - size, body: this.#readBody(type, server, cursor) }
+    const body: BinlogBody | null =
+      type === FORMAT_DESCRIPTION
+        ? { kind: 'format', fileId: `${server}@${second}` }
+        : this.#readBody(type, server, cursor)
+    return { second, server, position: next - size, body }
   }
 
   #readBody(type: number, server: number, cursor: BinlogCursor): BinlogBody | null {

@@ -19,7 +19,7 @@ export interface BinlogPosition {
   readonly file: string
   readonly position: number
   /** If set, MySQL ignores the file position and sends all transactions outside this GTID set. */
-  readonly gtids: string
+  readonly gtids: string | null
 }
 
 /** The connection that `mysql2` passes to a custom command. */
@@ -125,7 +125,7 @@ class BinlogStream {
   }
 
   #request(): object {
-    const buffer = this.#start.gtids === '' ? this.#dumpRequest() : this.#dumpGtidRequest()
+    const buffer = this.#start.gtids === null ? this.#dumpRequest() : this.#dumpGtidRequest(this.#start.gtids)
     return {
       buffer,
       length: () => buffer.length,
@@ -146,8 +146,8 @@ class BinlogStream {
   }
 
   /** The request carries an empty file name and the initial position. */
-  #dumpGtidRequest(): Buffer {
-    const { bytes } = new Gtids(this.#start.gtids)
+  #dumpGtidRequest(gtids: string): Buffer {
+    const { bytes } = new Gtids(gtids)
     const head = Buffer.alloc(27)
     head.writeUInt8(BINLOG_DUMP_GTID, 4)
     head.writeUInt16LE(THROUGH_GTID | this.#flags, 5)
