@@ -1,7 +1,6 @@
 import type { Timer } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
-import { findTruncation } from '../engine/truncation.ts'
 import type { Kafka } from '../kafka.ts'
 import type { Consumer } from './consumer.ts'
 import type { FetchOptions } from './options.ts'
@@ -49,7 +48,7 @@ export async function readRanges(
       .map((range) => [`${range.topic}/${range.partition}`, range]),
   )
   if (unfinished.size === 0) return
-  const guard: SameLogGuard = new SameLogGuard(() => consumer.stop())
+  const guard: SameLogGuard = new SameLogGuard(kafka.engine, () => consumer.stop())
   await using consumer = kafka.consumer({
     ...options,
     isTraced: false,
@@ -78,29 +77,16 @@ export async function readRanges(
       }
     })
   let timer = scheduleCompletionCheck()
-  // The consumer detects truncations by itself once it has fetched a batch.
-  const unverified = new Set(ranges.filter(({ observedEpoch }) => observedEpoch !== undefined))
-  const verifyStart = async (range: PartitionRange, first: ConsumerRecord): Promise<boolean> => {
-    const position = { partition: range.partition, offset: range.from, leaderEpoch: range.observedEpoch! }
-    if (first.leaderEpoch <= position.leaderEpoch) return true
-    const truncation = await findTruncation(kafka.engine, range.topic, position, { isObservedEpoch: true })
-    if (truncation !== null) guard.onTruncated(range, range.from)
-    return truncation === null
-  }
   const stopWatching = includesNewPartitions ? watchNewPartitions(kafka, consumer, unfinished) : null
   const stopCheckingEnds = watchLogEnds(kafka, unfinished, guard)
   try {
     await consumer.run({
       eachBatch: async ({ records }) => {
         busy = true
-        const { topic, partition, offset: firstOffset } = records[0]!
+        const { topic, partition } = records[0]!
         const key = `${topic}/${partition}`
         const range = unfinished.get(key)
-        if (
-          range !== undefined &&
-          guard.checkPosition(range, firstOffset) &&
-          (!unverified.delete(range) || (await verifyStart(range, records[0]!)))
-        ) {
+        if (range !== undefined && (await guard.checkBatch(range, records[0]!))) {
           const { to } = range
           const inRange = to === null ? records : records.filter(({ offset }) => offset < to)
           if (inRange.length > 0 && (await each(inRange)) !== null) consumer.stop()

@@ -1,16 +1,27 @@
 import type { TopicPartition } from '../engine/call-leaders.ts'
+import type { Engine } from '../engine/engine.ts'
+import { findTruncation } from '../engine/truncation.ts'
 import { KafkaError } from '../errors.ts'
 import { keyOf } from './assigned-partition.ts'
 import type { PositionReset } from './options.ts'
+import type { ConsumerRecord } from './record.ts'
+
+interface RangeStart extends TopicPartition {
+  readonly from: number
+  readonly observedEpoch?: number
+}
 
 /** Fails a read whose log is truncated or recreated. Retention only shortens the same log, and is tolerated. */
 export class SameLogGuard {
+  readonly #engine: Engine
+  readonly #started = new Set<RangeStart>()
   readonly #stopReading: () => void
   /** The positions that were out of range. Resuming after one means retention, and before it a truncation. */
   readonly #rejectedOffsets = new Map<string, number>()
   #failure: KafkaError | null = null
 
-  constructor(stopReading: () => void) {
+  constructor(engine: Engine, stopReading: () => void) {
+    this.#engine = engine
     this.#stopReading = stopReading
   }
 
@@ -25,6 +36,19 @@ export class SameLogGuard {
     const rejected = this.#rejectedOffsets.get(keyOf(at.topic, at.partition))
     if (rejected === undefined || position >= rejected) return true
     this.onTruncated(at, rejected)
+    return false
+  }
+
+  /** Like `checkPosition`, and verifies the range's start. After its first batch, the consumer detects truncations. */
+  async checkBatch(range: RangeStart, first: ConsumerRecord): Promise<boolean> {
+    if (!this.checkPosition(range, first.offset)) return false
+    if (this.#started.has(range)) return true
+    this.#started.add(range)
+    const { topic, partition, from: offset, observedEpoch: leaderEpoch } = range
+    if (leaderEpoch === undefined || first.leaderEpoch <= leaderEpoch) return true
+    const position = { partition, offset, leaderEpoch }
+    if ((await findTruncation(this.#engine, topic, position, { isObservedEpoch: true })) === null) return true
+    this.onTruncated(range, offset)
     return false
   }
 
