@@ -1,5 +1,5 @@
-import { MetadataDelta, MetadataImage } from '@ottla/metadata'
-import { createTopicRecord } from '@ottla/protocol'
+import { ConfigResourceType, MetadataDelta, MetadataImage } from '@ottla/metadata'
+import { createConfigRecord, createRemoveTopicRecord, createTopicRecord } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { TestNode } from '../handler.test-support.ts'
 import { makeTopic } from '../topics.test-support.ts'
@@ -66,7 +66,27 @@ describe('the metadata view', () => {
     expect(before.minInsyncReplicas).toBe(3)
     expect(metadata.topicConfig('orders')).toBe(before)
     await makeTopic(node, 'other', { configs: { 'min.insync.replicas': '2' } })
-    expect(metadata.topicConfig('orders')).not.toBe(before)
-    expect(metadata.topicConfig('orders')).toEqual(before)
+    expect(metadata.topicConfig('orders')).toBe(before)
+  })
+
+  it('applies a broker-wide change to a topic that was deleted and recreated in one image', async () => {
+    const node = await TestNode.start()
+    await makeTopic(node, 'orders')
+    const { id } = node.broker.metadata.image.topics.topic('orders')!
+    const partition = node.log.find((entry) => entry.type === 'PartitionRecord')!
+    const topicId = 'AuH1bTDpQdGRAxe4S5-sdw'
+    await node.replay(
+      { type: 'RemoveTopicRecord', version: 0, record: createRemoveTopicRecord({ topicId: id }) },
+      { type: 'TopicRecord', version: 0, record: createTopicRecord({ name: 'orders', topicId }) },
+      { ...partition, record: { ...partition.record, topicId } },
+    )
+    const change = {
+      resourceType: ConfigResourceType.BROKER,
+      resourceName: '',
+      name: 'log.retention.ms',
+      value: '9000000000',
+    }
+    await node.replay({ type: 'ConfigRecord', version: 0, record: createConfigRecord(change) })
+    expect(node.broker.replicas.get(topicId, 0)!.log!.config.retentionMs).toBe(9_000_000_000)
   })
 })
