@@ -2,11 +2,8 @@ import { Offsets } from '../admin/offsets.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { committedRecords } from '../store/committed-records.ts'
-import { SMALL_BATCH_LIMITS } from './ledger.ts'
+import { LEDGER_KEY, SAMPLE_RECORDS, SMALL_BATCH_LIMITS } from './ledger.ts'
 
-/** The key of an entry or of a handover. */
-const LEDGER_KEY = /^(?:[\w-]{22}\/\d+\/\d+|handover\/[\w-]{16,22})$/
-const SAMPLE_RECORDS = 1000
 const READ_TIMEOUT_MS = 10_000
 
 /**

@@ -25,6 +25,10 @@ export type Span = readonly [from: number, to: number]
 
 /** Bounds the time for which one hostile batch can block the console. */
 export const SMALL_BATCH_LIMITS: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
+/** The key of an entry or of a handover. */
+export const LEDGER_KEY: RegExp = /^(?:[\w-]{22}\/\d+\/\d+|handover\/[\w-]{16,22})$/
+/** A topic that begins with this many other keys is not a ledger. It gets no handover, so redrives must refuse it. */
+export const SAMPLE_RECORDS = 1000
 const MAX_SPANS = 2_000_000
 const MAX_KEY_LENGTH = 100
 /** Each handover visits all spans, so forged ones could otherwise take quadratic time. */
@@ -46,6 +50,8 @@ export class Ledger {
   /** The entries of all topic ids, by key. */
   readonly #entries = new Map<string, Entry>()
   #spanCount = 0
+  /** null once a ledger key has been read. */
+  #leadingForeignKeys: number | null = 0
   #handoverWork = 0
   #hasChanged = false
   /** Identifies the source of a topic that has no handover yet. null unless an entry has another topic id. */
@@ -67,6 +73,7 @@ export class Ledger {
       reset: () => {
         this.#entries.clear()
         this.#spanCount = 0
+        this.#leadingForeignKeys = 0
         this.#handoverWork = 0
         this.#hasChanged = true
       },
@@ -174,6 +181,10 @@ export class Ledger {
 
   #add(key: string, value: Buffer | null): void {
     this.#hasChanged = true
+    if (this.#leadingForeignKeys !== null) {
+      if (LEDGER_KEY.test(key)) this.#leadingForeignKeys = null
+      else if (++this.#leadingForeignKeys >= SAMPLE_RECORDS) throw this.#invalidEntryError()
+    }
     if (value === null) return void this.#entries.delete(key)
     if (key.startsWith(LEDGER_HANDOVER_PREFIX)) return this.#handOver(JSON.parse(String(value)) as LedgerHandover)
     const [topicId, partition] = key.split('/')

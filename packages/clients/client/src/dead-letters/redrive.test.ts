@@ -3,6 +3,7 @@ import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { type ConsumerRecord, Kafka, type NewAcl, NonRetriableError, type RetryOptions } from '../index.ts'
 import { Transaction } from '../producer/transaction.ts'
+import { isLedger } from './is-ledger.ts'
 
 const WAIT = { timeout: 50_000, interval: 10 }
 let server: RunningKafka
@@ -206,4 +207,18 @@ it('needs only the documented ACLs, on three brokers that create no topics', asy
   await expect.poll(() => attempts, WAIT).toEqual([1, 2])
   await consumer.close()
   await done
+})
+
+it.each([999, 1000])('uses a ledger only if a failover would recognize it (%i foreign records)', async (count) => {
+  const [topic, ledger] = [`crowded${count}`, `crowded${count}.redriven`]
+  await kafka.admin().topics.create([topic, ledger, `${topic}.retry.0`].map((name) => ({ name, partitions: 1 })))
+  await forge(topic, ['a'], topic, 'orders')
+  await kafka.producer().sendBatch(
+    ledger,
+    Array.from({ length: count }, (_, at) => ({ key: `k${at}`, value: '' })),
+  )
+  const redrive = kafka.admin().deadLetters.redrive(topic)
+  if (count === 999) expect(await redrive).toMatchObject({ redriven: 1 })
+  else await expect(redrive).rejects.toThrow('no redrive has written')
+  expect(await isLedger(kafka.engine, ledger)).toBe(count === 999)
 })
