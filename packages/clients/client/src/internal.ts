@@ -11,8 +11,8 @@ export {
   directoryProblems,
   type HealthProblem,
   isCaughtUp,
-  NO_CONTROLLER,
   offlineReplicasText,
+  probeQuorum,
   quorumProblems,
 } from './admin/health.ts'
 export {

@@ -21,6 +21,8 @@ export interface Overview {
   readonly hasAllGroups: boolean
   /** Most severe first. */
   readonly problems: readonly Problem[]
+  /** The checks that could not run, each with its reason. `problems` is complete only if there are none. */
+  readonly unchecked: readonly string[]
   /** The groups that are furthest behind. */
   readonly readers: readonly GroupRow[]
   /** Newest first. */

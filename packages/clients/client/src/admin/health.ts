@@ -18,7 +18,7 @@ export interface HealthProblem {
   readonly details: string
 }
 
-export const NO_CONTROLLER: HealthProblem = {
+const NO_CONTROLLER: HealthProblem = {
   kind: 'controller',
   subject: 'quorum',
   problem: 'no controller',
@@ -41,7 +41,7 @@ export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica)
 }
 
 /** `isController` reports whether an observer has the controller role. */
-export function quorumProblems(quorum: Quorum, isController: (nodeId: number) => boolean): HealthProblem[] {
+function voterProblems(quorum: Quorum, isController: (nodeId: number) => boolean): HealthProblem[] {
   const found = new Map<number, readonly [problem: string, details: string]>()
   for (const voter of quorum.voters.filter((one) => !isCaughtUp(quorum, one))) {
     const missing = voter.endOffset < 0 ? 'has not fetched from the leader' : 'is down, or lags behind the leader'
@@ -94,26 +94,18 @@ export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthP
   const running = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
   const reports = await Promise.all(running.map((id) => probeBroker(engine, admin, id)))
   const responding = reports.filter(({ directories }) => !(directories instanceof KafkaError))
-  const [quorum] = reports
-    .flatMap((report) => (report.quorum === null || report.quorum instanceof KafkaError ? [] : report.quorum))
-    .sort((a, b) => b.leaderEpoch - a.leaderEpoch)
-  const problems: HealthProblem[] = []
-  if (quorum !== undefined) {
-    const isBroker = (id: number): boolean => brokers.some((one) => one.id === id)
-    const observing = responding.map(({ id }) => id).filter((id) => quorum.voters.every(({ nodeId }) => nodeId !== id))
-    const combined = await controllersAmong(admin, observing)
-    problems.push(...quorumProblems(quorum, (id) => !isBroker(id) || combined.includes(id)))
-  } else if (reports.every((report) => report.quorum !== null)) problems.push(NO_CONTROLLER)
+  const problems = await quorumProblems(
+    admin,
+    brokers,
+    reports,
+    responding.map(({ id }) => id),
+  )
   for (const { id } of brokers.filter(({ isFenced }) => isFenced)) {
     problems.push(brokerProblem(id, 'fenced', 'is down or cannot work. Start it, or unregister it if it is gone'))
   }
-  for (const { id, directories, quorum: seen } of reports) {
+  for (const { id, directories } of reports) {
     if (directories instanceof KafkaError) problems.push(brokerProblem(id, 'no response', directories.message))
-    else {
-      if (quorum !== undefined && seen instanceof KafkaError)
-        problems.push(brokerProblem(id, 'cut off', 'does not reach the active controller'))
-      problems.push(...directoryProblems(directories), ...replicaProblems(directories))
-    }
+    else problems.push(...directoryProblems(directories), ...replicaProblems(directories))
   }
   // A broker that reaches the controller has the newest metadata.
   const source = responding.find((report) => !(report.quorum instanceof KafkaError)) ?? responding[0]
@@ -124,6 +116,26 @@ export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthP
   return [...problems, ...infos.flatMap((info) => partitionProblems(info, running))]
 }
 
+/** Compares the brokers' views of the quorum. Only a `responding` broker can count as cut off. */
+export async function quorumProblems(
+  admin: Admin,
+  brokers: readonly { readonly id: number }[],
+  probes: readonly QuorumProbe[],
+  responding: readonly number[],
+): Promise<HealthProblem[]> {
+  const [quorum] = probes
+    .flatMap((probe) => (probe.quorum === null || probe.quorum instanceof KafkaError ? [] : probe.quorum))
+    .sort((a, b) => b.leaderEpoch - a.leaderEpoch)
+  if (quorum === undefined) return probes.every((probe) => probe.quorum !== null) ? [NO_CONTROLLER] : []
+  const observing = responding.filter((id) => quorum.voters.every(({ nodeId }) => nodeId !== id))
+  const combined = await controllersAmong(admin, observing)
+  const cutOff = probes.filter((probe) => probe.quorum instanceof KafkaError && responding.includes(probe.id))
+  return [
+    ...voterProblems(quorum, (id) => brokers.every((one) => one.id !== id) || combined.includes(id)),
+    ...cutOff.map(({ id }) => brokerProblem(id, 'cut off', 'does not reach the active controller')),
+  ]
+}
+
 /** The brokers that are controllers too. Without DESCRIBE_CONFIGS on the cluster, their roles are unknown. */
 export async function controllersAmong(admin: Admin, brokerIds: readonly number[]): Promise<number[]> {
   const resources = brokerIds.map((id) => ({ type: 'broker', name: String(id) }) as const)
@@ -131,21 +143,30 @@ export async function controllersAmong(admin: Admin, brokerIds: readonly number[
   return succeeded.filter(({ entries }) => entries[0]?.value?.includes('controller')).map(({ name }) => Number(name))
 }
 
-interface BrokerProbe {
+interface QuorumProbe {
   readonly id: number
-  readonly directories: readonly LogDirectory[] | KafkaError
   /** null in a cluster with ZooKeeper. */
   readonly quorum: Quorum | KafkaError | null
 }
 
+interface BrokerProbe extends QuorumProbe {
+  readonly directories: readonly LogDirectory[] | KafkaError
+}
+
 async function probeBroker(engine: Engine, admin: Admin, id: number): Promise<BrokerProbe> {
-  const [directories, quorum] = await Promise.all([
+  const [directories, probe] = await Promise.all([
     admin.cluster.logDirectories(id, PROBE_OPTIONS).catch(asProblem),
-    // Without a controller, the broker holds this request. It must not block the others.
-    describeQuorum(engine, broker(id), { ...PROBE_OPTIONS, lane: 'health' }).catch(asProblem),
+    probeQuorum(engine, id),
   ])
+  return { ...probe, directories }
+}
+
+/** Describes the quorum through one broker. Throws CLUSTER_AUTHORIZATION_FAILED. */
+export async function probeQuorum(engine: Engine, id: number): Promise<QuorumProbe> {
+  // Without a controller, the broker holds this request. It must not block the others.
+  const quorum = await describeQuorum(engine, broker(id), { ...PROBE_OPTIONS, lane: 'health' }).catch(asProblem)
   const hasQuorum = !(quorum instanceof KafkaError && quorum.code === 'UNSUPPORTED_VERSION')
-  return { id, directories, quorum: hasQuorum ? quorum : null }
+  return { id, quorum: hasQuorum ? quorum : null }
 }
 
 /** Rethrows authorization failures, which say nothing about cluster health. */

@@ -36,6 +36,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
       {data.isDemoRunning && <DemoRunningBanner />}
       {offersDemo && data.topics < FEW_TOPICS && <OfferDemo />}
       {data.problems.length > 0 && <ProblemList data={data} />}
+      {data.unchecked.length > 0 && <UncheckedList checks={data.unchecked} />}
       {data.topics === 0 ? (
         <GettingStarted data={data} />
       ) : (
@@ -55,7 +56,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
 /** Summarizes the cluster's health in one sentence. */
 function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode {
   if (data === null) return <h1 class="sentence dim">Looking at the cluster …</h1>
-  const { brokers, topics, problems, outage } = data
+  const { brokers, topics, problems, unchecked, outage } = data
   if (outage !== null) {
     return (
       <h1 class="sentence">
@@ -69,10 +70,11 @@ function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode 
   const isHealthy = !problems.some(({ isBad, kind }) => isBad || kind === 'replicas')
   if (topics === 0 && isHealthy)
     return <h1 class="sentence">{plural(brokers, 'broker')} ready for your first topic.</h1>
+  const verdict = unchecked.length === 0 ? 'Healthy.' : 'Partly checked.'
   const isInSync = !problems.some(({ kind }) => ['replicas', 'offline', 'broker', 'damage'].includes(kind))
   return (
     <h1 class="sentence">
-      {isHealthy ? 'Healthy.' : 'Not healthy.'} {plural(brokers, 'broker')},{' '}
+      {isHealthy ? verdict : 'Not healthy.'} {plural(brokers, 'broker')},{' '}
       <a href="/topics">{plural(topics, 'topic')}</a>
       {isInSync ? ', every replica in sync.' : '.'}
       <br />
@@ -119,6 +121,15 @@ function Readiness({ data: { problems, silent, groups: all } }: { readonly data:
     <a class="warn-text" href="/groups">
       {groups === 1 ? 'One consumer group is' : `${groups} consumer groups are`} falling behind.
     </a>
+  )
+}
+
+function UncheckedList({ checks }: { readonly checks: readonly string[] }): VNode {
+  return (
+    <section aria-labelledby="unchecked">
+      <h2 id="unchecked">Not checked</h2>
+      <p class="dim">The console could not check {checks.join(', or ')}.</p>
+    </section>
   )
 }
 

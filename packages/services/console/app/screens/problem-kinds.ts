@@ -9,7 +9,7 @@ export const KINDS: Readonly<
   offline: ['Offline', 'Open topic', '/topics/'],
   replicas: ['Under-replicated', 'Open topic', '/topics/'],
   broker: ['Broker failed', 'Open cluster', '/cluster#'],
-  controller: ['Controller failed', 'Open cluster', '/cluster#'],
+  controller: ['Quorum problem', 'Open cluster', '/cluster#'],
   directory: ['Disk failed', 'Open cluster', '/cluster#'],
   disk: ['Disk almost full', 'Open cluster', '/cluster#'],
   behind: ['Falling behind', 'Open group', '/groups/'],

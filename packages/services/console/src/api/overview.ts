@@ -1,5 +1,5 @@
 import type { Overview, Problem } from '../api-types.ts'
-import { detectProblems } from '../watch/problems.ts'
+import { describeUnchecked, detectProblems } from '../watch/problems.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRows } from './rows.ts'
@@ -26,6 +26,7 @@ export function overview(
     groups: groups.size,
     hasAllGroups: snapshot.hasAllGroups,
     problems: [...connectors, ...detectProblems(snapshot, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
+    unchecked: describeUnchecked(snapshot, watcher),
     readers: groupRows(snapshot, watcher).slice(0, SHOWN_READERS),
     events: events.slice(0, SHOWN_EVENTS),
     load: {

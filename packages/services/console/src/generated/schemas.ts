@@ -58,6 +58,13 @@ export const schemas: Readonly<Record<string, object>> = {
         },
         "description": "Most severe first."
       },
+      "unchecked": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The checks that could not run, each with its reason. `problems` is complete only if there are none."
+      },
       "readers": {
         "type": "array",
         "items": {
@@ -107,6 +114,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "groups",
       "hasAllGroups",
       "problems",
+      "unchecked",
       "readers",
       "events",
       "load",

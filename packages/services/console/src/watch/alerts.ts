@@ -2,7 +2,7 @@
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { AlertKind } from '../operation-types.ts'
-import { type ClusterProblem, detectProblems } from './problems.ts'
+import { type ClusterProblem, describeUnchecked, detectProblems } from './problems.ts'
 import { Watcher } from './watcher.ts'
 
 export interface Alert {
@@ -61,6 +61,12 @@ export class Alerts {
     await this.#watcher.refresh()
     const now = this.#clock.now()
     return this.#changes.after(findingsOf(this.#watcher, now), now)
+  }
+
+  /** The checks that could not run in the last poll. They raise no alerts. */
+  get unchecked(): string[] {
+    const { snapshot } = this.#watcher
+    return snapshot === null ? [] : describeUnchecked(snapshot, this.#watcher)
   }
 
   close(): void {

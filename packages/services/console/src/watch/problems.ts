@@ -17,7 +17,7 @@ const FULL_DISK = 0.9
 /** The user-facing description of each rule below. */
 export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   broker: 'A broker does not respond, or the controller has fenced it',
-  controller: 'The quorum has no leader, a voter is missing, or a controller does not vote',
+  controller: 'The quorum has no leader, a voter is missing, a controller does not vote, or a broker is cut off',
   directory: 'A log directory is offline or full',
   offline: 'A partition has no leader',
   replicas: 'A replica of a partition is not in sync',
@@ -55,6 +55,17 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
     found.push({ kind: 'disk', isBad: false, subject: '', text, since: watcher.history.aboveSince('disk', FULL_DISK) })
   }
   return found.sort((a, b) => Number(b.isBad) - Number(a.isBad))
+}
+
+/** Describes the checks that could not run, each with its reason. */
+export function describeUnchecked({ storage }: ClusterSnapshot, { quorum }: Watcher): string[] {
+  const unchecked = quorum.failure === null ? [] : [`the controller quorum (${quorum.failure})`]
+  for (const [reason, ids] of Map.groupBy(storage.brokers, (id) => storage.failures.get(id))) {
+    if (reason === undefined) continue
+    const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+    unchecked.push(`disks, replica damage and tiered storage on ${brokers} (${reason})`)
+  }
+  return unchecked
 }
 
 function nodeProblem(kind: 'controller' | 'directory', { subject, details }: HealthProblem): ClusterProblem {

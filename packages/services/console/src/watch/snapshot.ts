@@ -43,6 +43,8 @@ export interface StorageInfo {
   /** The ids of the brokers that were queried. */
   readonly brokers: readonly number[]
   readonly directories: readonly LogDirectory[]
+  /** Why a broker's directories are missing, by its id. */
+  readonly failures: ReadonlyMap<number, string>
   readonly configs: ReadonlyMap<string, TopicConfigs>
 }
 
@@ -198,12 +200,22 @@ async function fetchStorageInfo(
   infos: readonly TopicInfo[],
   brokers: readonly number[],
 ): Promise<StorageInfo> {
+  const failures = new Map<number, string>()
+  const directoriesOf = (id: number): Promise<LogDirectory[]> =>
+    admin.cluster.logDirectories(id, POLL_OPTIONS).catch((error: unknown) => {
+      failures.set(id, checkFailureText(error))
+      return []
+    })
   const [directories, configs] = await Promise.all([
-    // A user without the permission sees the rest.
-    admin.cluster.logDirectories(brokers, POLL_OPTIONS).catch((): LogDirectory[] => []),
+    Promise.all(brokers.map(directoriesOf)),
     fetchConfigs(admin, infos),
   ])
-  return { time: clock.now(), brokers, directories, configs }
+  return { time: clock.now(), brokers, directories: directories.flat(), failures, configs }
+}
+
+export function checkFailureText(error: unknown): string {
+  if (!(error instanceof KafkaError)) return String(error)
+  return error.code === 'CLUSTER_AUTHORIZATION_FAILED' ? 'needs DESCRIBE on the cluster' : error.code
 }
 
 async function fetchConfigs(admin: Admin, infos: readonly TopicInfo[]): Promise<Map<string, TopicConfigs>> {

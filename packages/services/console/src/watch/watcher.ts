@@ -127,9 +127,9 @@ export class Watcher {
       workMs = snapshot.workMs + this.#clock.monotonic() - begin
       this.#latest = snapshot
       this.outage = null
-      void this.quorum.refresh(this.#kafka, snapshot)
       // The first page should include these results, but a slow topic must not delay it.
       const extras = Promise.all([
+        this.quorum.refresh(this.#kafka, snapshot, this.probe),
         this.deadLetters.refresh(this.#kafka, snapshot),
         this.earlierWrites.refresh(this.#kafka, snapshot),
         this.mirrors.refresh(snapshot),

@@ -12,14 +12,15 @@ export const clusterTools: readonly Tool[] = [
     'Start here. The problems of the cluster (offline or under-replicated partitions, consumers that lag or have stopped, full disks, failed connectors), its brokers, and its controller quorum',
     {},
     async (_, { get }) => {
-      const { clusterId, topics, partitions, groups, problems, outage } = await get('getOverview', {})
+      const { clusterId, topics, partitions, groups, problems, unchecked, outage } = await get('getOverview', {})
       const { brokers, quorum } = await get('getCluster', {})
-      const isHealthy = outage === null && problems.length === 0
+      const isHealthy = outage === null && problems.length === 0 && unchecked.length === 0
       return {
         clusterId,
         isHealthy,
         outage,
         problems: problems.map(redactConnectorError),
+        unchecked,
         topics,
         partitions,
         groups,

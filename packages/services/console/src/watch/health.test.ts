@@ -1,0 +1,48 @@
+import { hostOf, type Roles, SimCluster } from '@ottla/server/test-support'
+import { expect, it, onTestFinished } from 'vitest'
+import { overview } from '../api/overview.ts'
+import { Watcher } from './watcher.ts'
+
+async function watchCluster(properties: Record<string, string>) {
+  const roles = new Map<number, Roles>([
+    [1, 'broker,controller'],
+    [2, 'broker'],
+  ])
+  const cluster = await SimCluster.format(1, roles, properties)
+  await cluster.startAll()
+  const kafka = cluster.client()
+  const watcher = new Watcher(kafka, cluster.clock)
+  onTestFinished(() => watcher.close())
+  const context = { bootstrap: '', command: '', user: null, isDemoRunning: false }
+  const look = async () => overview(await cluster.clock.drive(watcher.latest()), watcher, [], context)
+  return { cluster, kafka, look }
+}
+
+it('reports a broker that is cut off from the controller before it is fenced', async () => {
+  const { cluster, look } = await watchCluster({ 'broker.session.timeout.ms': '120000' })
+  expect((await look()).problems).toEqual([])
+  const hosts = [hostOf(1), hostOf(2)]
+  cluster.network.partition((from, to) => from !== to && hosts.includes(from) && hosts.includes(to))
+  await cluster.clock.runFor(20_000)
+  expect((await look()).problems).toMatchObject([
+    { subject: 'broker 2', isBad: true, text: 'does not reach the active controller.' },
+  ])
+  cluster.network.heal()
+  await cluster.clock.runFor(20_000)
+  expect((await look()).problems).toEqual([])
+})
+
+it('names the checks that need DESCRIBE on the cluster', async () => {
+  const { cluster, kafka, look } = await watchCluster({
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+  })
+  expect((await look()).unchecked).toEqual([])
+  const acl = { resource: 'cluster', name: 'kafka-cluster', principal: 'User:ANONYMOUS' } as const
+  await cluster.clock.drive(kafka.admin().acls.create({ ...acl, operation: 'cluster-action' }))
+  await cluster.clock.runFor(20_000)
+  expect(await look()).toMatchObject({
+    problems: [],
+    unchecked: [expect.stringMatching(/quorum.*DESCRIBE/), expect.stringMatching(/damage.*brokers 1, 2.*DESCRIBE/)],
+  })
+})
