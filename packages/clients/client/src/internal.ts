@@ -22,6 +22,7 @@ export {
   aclText,
   indexAcls,
   isGrant,
+  isKnownAcl,
   narrowAcls,
   parseAclReportEntry,
   toAclReport,

@@ -1,5 +1,6 @@
+import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import type { Acl, Kafka } from '@ottla/client'
-import { beginReverse, planReverse } from '@ottla/client/internal'
+import { beginReverse, planReverse, sharedGrantsKey, toAclReport } from '@ottla/client/internal'
 import { expect, it } from 'vitest'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
 
@@ -154,4 +155,42 @@ it('the promotion of a failback waits for a group that has kept running with old
   await two.run(consumer.close())
   await two.run(promotion)
   expect(await two.run(groups.committed('totals'))).toMatchObject([{ offset: 1 }])
+})
+
+const PAYROLL: Acl = { ...EVE, resource: 'group', name: 'payroll' }
+
+async function addLocalApplication(two: TwoClusters, acls: readonly Acl[]): Promise<void> {
+  await two.run(two.a.admin().topics.create('salaries'))
+  await two.run(two.a.admin().groups.commit('payroll', { topic: 'salaries', partition: 0, offset: 0 }))
+  await two.run(two.a.admin().acls.create(acls))
+}
+
+it('a forged report cannot make a failback delete the ACLs of other resources', async () => {
+  const two = await failOverWith([EVE])
+  const own: Acl[] = [
+    PAYROLL,
+    { ...PAYROLL, name: '*' },
+    { ...EVE, name: 'salaries' },
+    { ...EVE, pattern: 'prefixed', principal: 'User:bob' },
+    { ...EVE, resource: 'cluster', name: 'kafka-cluster', operation: 'alter' },
+  ]
+  await addLocalApplication(two, own)
+  const { id } = (await two.run(two.b.admin().mirrors.stored())).links.get('dr')!
+  const forged = { key: sharedGrantsKey(id), value: JSON.stringify(toAclReport(own)) }
+  await two.run(two.b.producer().send(MIRROR_STATUS_TOPIC, forged))
+  await two.reverse()
+  expect(new Set(await two.run(two.a.admin().acls.list({})))).toEqual(new Set([EVE, ...own]))
+})
+
+it('the source of a failback cannot revoke the grants of a local group by using its name', async () => {
+  const two = await failOverWith([EVE])
+  await addLocalApplication(two, [PAYROLL])
+  await two.reverse()
+  await two.run(two.b.admin().groups.commit('payroll', { topic: 'orders', partition: 0, offset: 0 }))
+  await two.run(two.b.admin().acls.create(PAYROLL))
+  await two.source.clock.runFor(8000)
+  await two.run(two.b.admin().acls.delete(PAYROLL))
+  await two.source.clock.runFor(8000)
+  expect(await two.run(two.a.admin().acls.list({}))).toContainEqual(PAYROLL)
+  await two.until(({ warnings }) => warnings.join().includes('User:eve read on group payroll'), two.a)
 })

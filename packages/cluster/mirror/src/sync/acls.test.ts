@@ -168,3 +168,14 @@ it('does not copy the narrowed form of a local pattern back in a failback', asyn
   const source = [acl('orders'), acl('billing', GROUP), ...needed]
   expect(await run(new AclSync([]), source, ['billing'])).toEqual([...patterns, ...needed])
 })
+
+it.each(['operation', 'permission'])('never deletes with a filter that lacks the %s', async (field) => {
+  // The client has no name for an unknown code, and JSON omits such a field.
+  const unknown = acl('orders', { [field]: undefined })
+  const { acls, run, pass } = target(['orders'])
+  const deletion = vi.spyOn(acls, 'delete')
+  expect.soft(await run(new AclSync([]), [unknown])).toEqual([])
+  expect.soft(pass.leftBehind.acls).toEqual([expect.stringContaining('unknown')])
+  await run(new AclSync([JSON.stringify(unknown)]), [])
+  expect(deletion).not.toHaveBeenCalled()
+})

@@ -11,6 +11,7 @@ import {
   aclText,
   indexAcls,
   isGrant,
+  isKnownAcl,
   narrowAcls,
   parseAclReportEntry,
   toAclReport,
@@ -121,6 +122,7 @@ export async function findLocalGroups(pass: SyncPass, names: ReadonlySet<string>
 /** Returns null if the ACL is copied as it is. */
 function describeOmission(acl: Acl, mirrored: Partial<Record<Acl['resource'], ReadonlySet<string>>>): string | null {
   const { resource, pattern, name } = acl
+  if (!isKnownAcl(acl)) return `an ACL of ${acl.principal} on ${name}, which is of an unknown kind`
   const subject = aclText(acl)
   const names = mirrored[resource]
   if (names === undefined || name.startsWith(UNMASK_PREFIX)) return `${subject}: ACLs of this kind are not copied`

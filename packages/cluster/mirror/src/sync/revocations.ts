@@ -11,7 +11,7 @@ import {
   toAclReport,
 } from '@ottla/client/internal'
 import type { StatusTopic } from '../status-topic.ts'
-import { checkReportSize, narrow } from './acls.ts'
+import { checkReportSize, findLocalGroups, narrow } from './acls.ts'
 import type { SyncPass } from './sync-pass.ts'
 
 const MAX_WARNINGS = 10
@@ -48,10 +48,17 @@ export async function syncRevocations(
   }
 
   const track = async (grants: ReadonlyMap<string, Acl>): Promise<void> => {
-    const tracked = aclsByKey([...shared, ...[...grants.values()].filter(isInActive)])
-    for (const [, acl] of [...grants].filter(([key]) => !tracked.has(key)).slice(0, MAX_WARNINGS))
+    const tracked = aclsByKey(shared)
+    const untracked = [...grants].flatMap(([key, acl]) => (tracked.has(key) ? [] : acl))
+    const inBoth = untracked.filter(isInActive)
+    // Otherwise the source could revoke the grants of any group here, by creating a group with the same name.
+    const localGroups = await findLocalGroups(
+      pass,
+      new Set(inBoth.flatMap(({ resource, name }) => (resource === 'group' ? name : []))),
+    )
+    for (const acl of untracked.filter((grant) => !isInActive(grant)).slice(0, MAX_WARNINGS))
       pass.warnings.push(`${aclText(acl)} applies in this cluster, but not in the source`)
-    shared = [...tracked.values()]
+    shared = [...shared, ...inBoth.filter(({ name }) => !localGroups.has(name))]
     const updated = toAclReport(shared)
     if (updated.join() === report.join()) return
     checkReportSize(updated)

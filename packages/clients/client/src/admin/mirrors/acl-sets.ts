@@ -7,6 +7,11 @@ type IndexedAcls = AclIndex<ReturnType<typeof bindingOf> & { readonly acl: Acl }
 
 export const isGrant = ({ permission }: Acl): boolean => permission === 'allow'
 
+/** A field is missing if the client does not know its code. As a filter, such an ACL would match any value there. */
+export function isKnownAcl({ resource, pattern, operation, permission }: Partial<Acl>): boolean {
+  return ![resource, pattern, operation, permission].includes(undefined)
+}
+
 export function aclText({ permission, principal, operation, resource, pattern, name }: Acl): string {
   return `ACL ${permission} ${principal} ${operation} on ${resource} ${name}${pattern === 'prefixed' ? '*' : ''}`
 }
@@ -22,7 +27,7 @@ export function aclCoverage(acls: readonly Acl[], control: ControlResources | nu
 }
 
 export function indexAcls(acls: readonly Acl[]): IndexedAcls {
-  return new AclIndex(acls.map((acl) => ({ ...bindingOf(acl), acl })))
+  return new AclIndex(acls.filter(isKnownAcl).map((acl) => ({ ...bindingOf(acl), acl })))
 }
 
 /** Returns the ACLs that apply to one resource, as literal ACLs. */
@@ -51,7 +56,10 @@ export function toAclReport(acls: readonly Acl[]): string[] {
 /** Earlier versions wrote a single name. */
 export function parseAclReportEntry(json: string): Acl[] {
   const entry = JSON.parse(json) as Omit<Acl, 'name'> & { readonly name: string | string[] }
-  return [entry.name].flat().map((name) => ({ ...entry, name }))
+  return [entry.name]
+    .flat()
+    .map((name) => ({ ...entry, name }))
+    .filter(isKnownAcl)
 }
 
 export function aclsByKey(acls: readonly Acl[]): Map<string, Acl> {

@@ -71,7 +71,9 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     extra,
     aborted: await findAbortedBatches(currentKafka, oldKafka, extra),
     groups: await planGroupRewinds(oldKafka, extra, topicStates),
-    acls: acls ? await planAclRevocations(currentKafka, oldKafka, stored.links.get(name)!.id) : EMPTY_ACL_PLAN,
+    acls: acls
+      ? await planAclRevocations(currentKafka, oldKafka, stored.links.get(name)!.id, new Set(topicStates.keys()))
+      : EMPTY_ACL_PLAN,
     transactions: await openTransactions(oldKafka, topicStates),
     unchecked: await describeUnchecked(oldKafka, extra, topicStates),
     unmirrored: (await old.topics.list())

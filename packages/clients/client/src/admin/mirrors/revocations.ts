@@ -1,11 +1,14 @@
 /** Keeps a grant that was revoked in the active cluster from returning with a failback. */
-import type { ControlResources } from '@ottla/protocol'
+import { forEachConcurrently } from '@ottla/base'
+import { type ControlResources, WILDCARD } from '@ottla/protocol'
 import { fetchControlResources } from '../../engine/security-context.ts'
 import { KafkaError } from '../../errors.ts'
 import type { Kafka } from '../../kafka.ts'
 import type { Acl } from '../acls.ts'
 import { aclCoverage, aclKey, aclsByKey, aclText, isGrant, parseAclReportEntry } from './acl-sets.ts'
 import { MirrorReports } from './reports.ts'
+
+const CONCURRENT_GROUP_CHECKS = 8
 
 interface Revocations {
   /** The standby's literal grants to delete. */
@@ -46,24 +49,42 @@ export function describeAclConflict(grant: Acl): string {
 }
 
 /** Finds what `current` has revoked since its mirror `linkId` of `old` stopped. */
-export async function planAclRevocations(current: Kafka, old: Kafka, linkId: string): Promise<AclPlan> {
+export async function planAclRevocations(
+  current: Kafka,
+  old: Kafka,
+  linkId: string,
+  mirroredTopics: ReadonlySet<string>,
+): Promise<AclPlan> {
   const [active, standby] = await Promise.all([listAcls(current), listAcls(old)])
   if (active === null || standby === null) return EMPTY_ACL_PLAN
   const reports = new MirrorReports(current.engine)
   await reports.catchUp()
   const entries = [...(reports.ofLink(linkId)?.acls ?? []), ...reports.sharedGrants(linkId)]
   const control = await fetchControlResources(old.engine)
-  const shared = entries.flatMap(parseAclReportEntry).filter(isGrant)
+  const shared = await onMirroredResources(old, entries.flatMap(parseAclReportEntry).filter(isGrant), mirroredTopics)
   const { revoked, conflicts } = findRevocations(shared, { active, standby }, control)
-  const topics = new Set((await current.admin().topics.list()).map(({ name }) => name))
   const groups = new Set((await current.admin().groups.list()).map(({ groupId }) => groupId))
   const accountedFor = aclsByKey([...active, ...revoked])
   return {
     revoked,
-    // Deleting a resource together with its ACLs says nothing about the pattern.
-    conflicts: conflicts.filter(({ resource, name }) => (resource === 'topic' ? topics : groups).has(name)),
+    // Deleting a group together with its ACLs says nothing about the pattern.
+    conflicts: conflicts.filter(({ resource, name }) => resource === 'topic' || groups.has(name)),
     retained: standby.filter((acl) => isGrant(acl) && !accountedFor.has(aclKey(acl))),
   }
+}
+
+/** The reports come from the other cluster, which must not decide about resources that only `old` uses. */
+async function onMirroredResources(old: Kafka, acls: readonly Acl[], topics: ReadonlySet<string>): Promise<Acl[]> {
+  const literal = acls.filter(({ pattern, name }) => pattern === 'literal' && name !== WILDCARD)
+  const named = new Set(literal.flatMap(({ resource, name }) => (resource === 'group' ? name : [])))
+  const candidates = (await old.admin().groups.list()).filter(({ groupId }) => named.has(groupId))
+  const groups = new Set<string>()
+  await forEachConcurrently(candidates, CONCURRENT_GROUP_CHECKS, async ({ groupId }) => {
+    if ((await old.admin().groups.committed(groupId)).some(({ topic }) => topics.has(topic))) groups.add(groupId)
+  })
+  return literal.filter(
+    ({ resource, name }) => (resource === 'topic' && topics.has(name)) || (resource === 'group' && groups.has(name)),
+  )
 }
 
 /** Resolves to null if the cluster has no authorizer. */
