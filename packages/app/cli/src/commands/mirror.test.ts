@@ -112,3 +112,16 @@ it('mirrors a custom control topic of either cluster only if the pattern names i
     (await kafka.admin().topics.list()).flatMap(({ name }) => (name.startsWith('_') ? [] : name)).sort()
   await expect.poll(mirrored, { timeout: 20_000 }).toEqual(['named', 'orders'])
 })
+
+it('a failover and its dry run name the groups that were running', { timeout: 60_000 }, async () => {
+  await using old = await startKafka({ topics: ['orders'] })
+  await using next = await startKafka()
+  await using kafka = new Kafka({ brokers: old.brokers })
+  void kafka.consumer({ groupId: 'totals', topics: ['orders'] }).run(() => {})
+  const mirror = (...args: string[]) => output('mirror', ...args, '-b', next.bootstrapServers)
+  await mirror('create', 'dr', '--from', old.bootstrapServers, '--topics', 'orders', '--groups', '.*')
+  await expect
+    .poll(() => mirror('failover', 'dr', '--dry-run'), LONG_TIMEOUT)
+    .toMatch(/repeat or miss.*\n +group totals/)
+  expect(await mirror('failover', 'dr', '--yes')).toMatch(/has stopped.*group totals/s)
+})

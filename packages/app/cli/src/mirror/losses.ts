@@ -6,6 +6,15 @@ export function printList(title: string, lines: readonly string[]): void {
   if (lines.length > 0) print(`\n${title}:\n${lines.map((line) => `  ${escapeControls(line)}\n`).join('')}`)
 }
 
+export function printGroupsAtRisk({ groupsAtRisk, groups, lag }: MirrorStatus): void {
+  const writers =
+    groups === undefined || lag === 0 ? [] : ['any group that has written its results to a lagging partition']
+  printList('These groups may repeat or miss work, which makes aggregates wrong until you rebuild them', [
+    ...groupsAtRisk,
+    ...writers,
+  ])
+}
+
 export function printLosses(
   { partitions, problems, warnings, leftBehind }: MirrorStatus,
   kind: 'promote' | 'failover',

@@ -7,7 +7,7 @@ import { type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { escapeControls, note, pluralize, print } from '../client/print.ts'
 import { mirrorSubcommand } from './common.ts'
-import { printLosses } from './losses.ts'
+import { printGroupsAtRisk, printLosses } from './losses.ts'
 import { ago } from './status.ts'
 
 interface SwitchOptions extends ClusterOptions, ConfirmOptions {
@@ -88,6 +88,7 @@ async function confirmStop(status: MirrorStatus, options: SwitchOptions): Promis
   if (status.state === 'stopped') return true
   print(`${lagText(status)}.\n`)
   printLosses(status, 'failover')
+  printGroupsAtRisk(status)
   print('\n')
   return await confirmChange(`This stops the mirror ${status.name} for good, and aborts its open transactions`, options)
 }
@@ -106,6 +107,7 @@ function printStop(status: MirrorStatus): void {
     if (lag !== 0) print(`  ${topic}-${partition}: lag ${lag ?? 'unknown'}\n`)
   if (abortedTransactions > 0)
     print(`Aborted: ${pluralize(abortedTransactions, 'open transaction')}, counted in each partition.\n`)
+  printGroupsAtRisk(status)
   note(`Point your clients to this cluster now. \`ottla mirror reverse ${name}\` makes the old source its mirror.`)
 }
 

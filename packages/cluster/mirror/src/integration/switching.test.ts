@@ -163,3 +163,19 @@ it('the brokers do not promote over a gap that appears after the client has stop
   expect((await two.run(mirrors.describe('dr'))).waitingFor).toContain('--accept-gaps')
   expect(await two.run(mirrors.promote('dr', { acceptGaps: true }))).toMatchObject({ state: 'stopped' })
 })
+
+it('promotes partitions that are empty, purged or end with a marker', async () => {
+  const two = await TwoClusters.start({ targetNodes: 3 })
+  await two.run(two.a.admin().topics.create(['empty', 'purged', 'marked']))
+  await two.write(two.a, 'purged', 'a', 'b')
+  await two.run(two.a.admin().topics.deleteRecords({ topic: 'purged', partition: 0, offset: 2 }))
+  await two.mirror()
+  const producer = two.a.producer({ transactionalId: 'last' })
+  await two.run(producer.transact((transaction) => transaction.send('marked', { value: '' })))
+  const { partitions } = await two.run(two.b.admin().mirrors.promote('dr'))
+  expect(Object.fromEntries(partitions.map(({ topic, end }) => [topic, end]))).toEqual({
+    empty: 0,
+    purged: 2,
+    marked: 2,
+  })
+})

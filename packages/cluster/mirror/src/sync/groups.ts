@@ -20,6 +20,8 @@ const ACTIVE_GROUP_ERRORS: ReadonlySet<string> = new Set([
   'STALE_MEMBER_EPOCH',
   'NON_EMPTY_GROUP',
 ])
+/** Registries and Connect workers form groups only to elect a leader. */
+const SERVICE_PROTOCOLS: ReadonlySet<string> = new Set(['sr', 'connect'])
 
 /** The start and end offset of each healthy mirrored partition. */
 type OffsetRanges = ReadonlyMap<string, { readonly start: number; readonly end: number }>
@@ -69,31 +71,37 @@ export class GroupSync {
       .filter((key) => key.startsWith(prefix) && !names.has(key.slice(prefix.length)))
     await Promise.all(obsoleteKeys.map((key) => this.#status.write(key, null)))
     const ranges = groups.length === 0 ? new Map() : await rangesOf(pass, healthy)
-    for (const batch of chunksOf(groups, GROUP_BATCH_SIZE)) {
-      await Promise.all(
-        batch.map((group) =>
-          pass.attempt(`group ${group.groupId}`, () => this.#copy(pass, source, group, ranges, leftBehind)),
-        ),
-      )
+    const topics = new Set(pass.topics().map(({ topic }) => topic.name))
+    const risks = new Map<string, string | null>()
+    const copy = async (group: ListedGroup): Promise<void> => {
+      const { groupId } = group
+      risks.set(groupId, 'its offsets could not be copied')
+      const lastCopied = this.#status.reports.ofGroup(pass.link.id, groupId)
+      const inSource = isShareGroup(group)
+        ? await shareStartOffsets(pass, source, groupId, ranges, leftBehind)
+        : await committedOffsets(source.engine, groupId, pass.call)
+      await this.#copy(pass, group, inSource, ranges)
+      const mirrored = inSource.filter(({ topic }) => topics.has(topic))
+      const isUnrelated = inSource.length > 0 && mirrored.length === 0
+      risks.set(groupId, isUnrelated ? null : failoverRisk(group, mirrored, lastCopied, ranges))
     }
+    for (const batch of chunksOf(groups, GROUP_BATCH_SIZE))
+      await Promise.all(batch.map((group) => pass.attempt(`group ${group.groupId}`, () => copy(group))))
     pass.leftBehind.groups = leftBehind
+    pass.groupsAtRisk = [...risks].flatMap(([groupId, risk]) => (risk === null ? [] : `group ${groupId}: ${risk}`))
   }
 
   async #copy(
     pass: SyncPass,
-    source: Kafka,
-    { groupId, type }: ListedGroup,
+    group: ListedGroup,
+    inSource: readonly CommittedOffset[],
     ranges: OffsetRanges,
-    leftBehind: string[],
   ): Promise<void> {
-    const isShareGroup = type.toLowerCase() === 'share'
+    const { groupId } = group
     const committedIn = (kafka: Kafka): Promise<CommittedOffset[]> =>
-      isShareGroup
+      isShareGroup(group)
         ? kafka.admin().groups.committed(groupId, pass.call)
         : committedOffsets(kafka.engine, groupId, pass.call)
-    const inSource = isShareGroup
-      ? await shareStartOffsets(pass, source, groupId, ranges, leftBehind)
-      : await committedIn(source)
     const committed = inSource.filter((entry) => ranges.has(nameOf(entry)))
     const offsets = committed.map((entry) => {
       const { start, end } = ranges.get(nameOf(entry))!
@@ -112,7 +120,7 @@ export class GroupSync {
     )
     try {
       if (toCommit.length > 0)
-        await (isShareGroup ? setShareOffsets : commitOffsets)(local.engine, groupId, toCommit, pass.call)
+        await (isShareGroup(group) ? setShareOffsets : commitOffsets)(local.engine, groupId, toCommit, pass.call)
       this.#written.set(groupId, next)
     } catch (error) {
       if (!(error instanceof KafkaError) || !ACTIVE_GROUP_ERRORS.has(error.code)) throw error
@@ -128,6 +136,23 @@ export class GroupSync {
         throw error
       })
   }
+}
+
+const isShareGroup = ({ type }: ListedGroup): boolean => type.toLowerCase() === 'share'
+
+/** Records are copied continuously and offsets periodically, so they match only once a group has been idle. */
+function failoverRisk(
+  { state, protocolType }: ListedGroup,
+  inSource: readonly CommittedOffset[],
+  lastCopied: Readonly<Record<string, number>>,
+  ranges: OffsetRanges,
+): string | null {
+  const pending = inSource.find((entry) => entry.offset > (ranges.get(nameOf(entry))?.end ?? -1))
+  if (pending !== undefined) return `its offset in ${nameOf(pending)} is not copied yet`
+  const hasConsumers = state !== 'Empty' && !SERVICE_PROTOCOLS.has(protocolType)
+  // A consumer that assigns its own partitions commits without being a member.
+  const hasCommitted = inSource.some((entry) => entry.offset !== lastCopied[nameOf(entry)])
+  return hasConsumers || hasCommitted ? 'it was active at the last contact' : null
 }
 
 /** Clients can set only the start offset of a share group, so records that it finished out of order are reported. */

@@ -128,7 +128,10 @@ export class LinkSync {
     await local.configs.change(ALL_BROKERS, { set }, call)
   }
 
-  async #report({ problems, warnings, leftBehind, call }: SyncPass, waitingFor: string | null): Promise<void> {
+  async #report(
+    { problems, warnings, leftBehind, groupsAtRisk, call }: SyncPass,
+    waitingFor: string | null,
+  ): Promise<void> {
     call.signal.throwIfAborted()
     const { id } = this.#initialLink
     const before = this.#status.reports.ofLink(id)
@@ -140,6 +143,7 @@ export class LinkSync {
         ...before?.leftBehind,
         ...Object.fromEntries(Object.entries(leftBehind).map(([step, lines]) => [step, abridge(lines)])),
       },
+      groupsAtRisk: groupsAtRisk === null ? (before?.groupsAtRisk ?? null) : abridge(groupsAtRisk),
       waitingFor,
       acls: this.#copiedAcls(),
     }

@@ -25,6 +25,8 @@ export class SyncPass {
   readonly warnings: string[] = []
   /** See `LinkReport`. A step sets its entry only if it completes. */
   readonly leftBehind: Partial<Record<'topics' | 'groups' | 'groupConfigs' | 'acls', readonly string[]>> = {}
+  /** See `LinkReport`. null until the groups have been synchronized. */
+  groupsAtRisk: readonly string[] | null = null
 
   constructor(world: MirrorWorld, name: string, link: MirrorLink, signal: AbortSignal) {
     this.world = world

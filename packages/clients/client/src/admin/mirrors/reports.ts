@@ -56,6 +56,8 @@ export interface LinkReport {
   readonly warnings: readonly string[]
   /** What only the source has, by sync step. It outlives the source, for the dry run of a failover. */
   readonly leftBehind?: Readonly<Record<string, readonly string[]>>
+  /** See `MirrorStatus`. Like `leftBehind`, it outlives the source. null before the first sync of the groups. */
+  readonly groupsAtRisk?: readonly string[] | null
   /** What a promotion or a stop waits for. */
   readonly waitingFor: string | null
   /** The ACLs that were copied, as JSON. They are deleted when the source no longer has them. */

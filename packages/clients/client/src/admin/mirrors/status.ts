@@ -60,6 +60,11 @@ export interface MirrorStatus extends MirrorSettings {
   readonly warnings: readonly string[]
   /** Describes the topics, groups, configs and ACLs that a switch would not move, as of the last contact. */
   readonly leftBehind: readonly string[]
+  /**
+   * Describes the mirrored groups whose copied offsets may not match the results that they have written, as of the last
+   * contact. After a failover, they can process records again or miss results. Empty after a promotion.
+   */
+  readonly groupsAtRisk: readonly string[]
   /** What a promotion or a stop waits for. */
   readonly waitingFor: string | null
   /** The transactions that the stop has aborted, counted in each partition. */
@@ -92,7 +97,7 @@ export interface MirrorStatusInputs {
 }
 
 export function statusOf({ name, link, topicStates, topics, reports, nowMs }: MirrorStatusInputs): MirrorStatus {
-  const { id, order, isPromoted: _, isFailback: _isFailback, acceptsGaps: _acceptsGaps, ...settings } = link
+  const { id, order, isPromoted, isFailback: _isFailback, acceptsGaps: _acceptsGaps, ...settings } = link
   const linkTopicStates = [...topicStates.values()].filter(({ linkId }) => linkId === id)
   const reported = reports.ofPartitions(id)
   const partitions = topics.flatMap((topic) => {
@@ -126,6 +131,10 @@ export function statusOf({ name, link, topicStates, topics, reports, nowMs }: Mi
     problems: isStopped ? [] : (report?.problems ?? []),
     warnings: isStopped ? [] : (report?.warnings ?? []),
     leftBehind: Object.values(report?.leftBehind ?? {}).flat(),
+    groupsAtRisk:
+      isPromoted === true || link.groups === undefined
+        ? []
+        : (report?.groupsAtRisk ?? ['all groups: their offsets are not copied yet']),
     waitingFor: isStopped ? null : (report?.waitingFor ?? null),
     abortedTransactions: linkTopicStates.reduce((sum, topicState) => sum + (topicState.abortedTransactions ?? 0), 0),
     partitions,
