@@ -1,5 +1,5 @@
 export { KafkaStreams, type WindowResult } from './cluster/kafka-streams.ts'
-export type { KafkaStreamsOptions } from './cluster/options.ts'
+export type { KafkaStreamsOptions, WatermarkOptions } from './cluster/options.ts'
 export type { ReadOnlyStore } from './cluster/read-only-store.ts'
 export type { BatchMapper } from './dsl/batches.ts'
 export { StreamsBuilder } from './dsl/builder.ts'
@@ -58,6 +58,8 @@ export {
   untilWindowCloses,
 } from './suppressed.ts'
 export { type OffsetResetPolicy, type Partitioner, type TopicNameExtractor, Topology } from './topology/topology.ts'
+/** @internal */
+export { Idleness } from './watermarks/idleness.ts'
 export {
   type EmitStrategy,
   JoinWindows,

@@ -7,6 +7,8 @@ export interface Origin {
   readonly offset: number
   /** The input record itself. Undefined after `suppress` and the record cache, which keep only its position. */
   readonly record?: RawRecord
+  /** @internal With watermarks, for an out-of-order record: the newest timestamp before it in its source partition. */
+  readonly partitionTime?: number
 }
 
 /** The origin of records emitted by a punctuator. */
@@ -31,7 +33,7 @@ export interface RawRecord {
   readonly headers: RecordHeaders
 }
 
-export interface InputRecord extends RawRecord, Omit<Origin, 'record'> {}
+export interface InputRecord extends RawRecord, Omit<Origin, 'record' | 'partitionTime'> {}
 
 export interface OutputRecord extends Omit<RawRecord, 'timestamp'> {
   readonly topic: string

@@ -8,6 +8,8 @@ import { type StreamsMetrics, Task } from './runtime/task.ts'
 import { checkCacheBytes } from './state/record-cache.ts'
 import type { StateStore } from './state/store.ts'
 import type { Topology } from './topology/topology.ts'
+import { PARTITION_TIME_HEADER, withTimeHeader } from './watermarks/headers.ts'
+import { combineWatermarks, Lineage } from './watermarks/lineage.ts'
 
 export interface TopologyRunnerOptions extends ExceptionHandlers {
   /** Gets each record that the topology writes, also to its internal topics. Default: the records are forgotten. */
@@ -28,6 +30,8 @@ export interface TopologyRunnerOptions extends ExceptionHandlers {
   readonly onStateChange?: ((bytes: number) => void) | undefined
   /** Default: no messages. */
   readonly logger?: Logger
+  /** @internal Event time advances only through `advanceWatermarks`. */
+  readonly hasWatermarks?: boolean
 }
 
 /**
@@ -45,7 +49,8 @@ export class TopologyRunner {
   /** Keyed by source topic. */
   readonly #globals = new Map<string, GlobalStore>()
   readonly #globalStores = new Map<string, StateStore>()
-  readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
+  readonly #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 }
+  readonly #lineage: Lineage | undefined
   #isStarted = false
   #uncommitted = 0
 
@@ -62,8 +67,10 @@ export class TopologyRunner {
       this.#globals.set(topic, global)
       this.#globalStores.set(global.name, global.store)
     }
+    this.#lineage = options.hasWatermarks === true ? new Lineage(topology, applicationId) : undefined
     this.#task = new Task({
       ...common,
+      watermarks: this.#lineage && { lineage: this.#lineage, isManual: true },
       nodes: topology.subTopologies().flatMap((part) => part.nodes),
       partition: 0,
       cache: { maxBytes, bytes: 0 },
@@ -106,6 +113,30 @@ export class TopologyRunner {
     if (!this.#isStarted) await this.#start()
     this.#enqueue(topic, record)
     await this.#processQueued(this.#options.recordsPerCommit ?? 1)
+  }
+
+  /** @internal Like `process`, for a record that follows one with the later timestamp `partitionTime`. */
+  processOutOfOrder(topic: string, record: RawRecord, partitionTime: number): Promise<void> {
+    return this.process(topic, {
+      ...record,
+      headers: withTimeHeader(record.headers, PARTITION_TIME_HEADER, partitionTime),
+    })
+  }
+
+  /** @internal Sets the watermark of all source topics. Awaits `pause` after each result that becomes final. */
+  async advanceWatermarks(time: number, pause: () => Promise<void>): Promise<void> {
+    if (!this.#isStarted) await this.#start()
+    const lineage = this.#lineage!
+    const watermarks = this.#task.watermarks!
+    for (const topic of lineage.topics) {
+      const upstream = lineage.ofTopic(topic)
+      watermarks.raise(
+        topic,
+        upstream.size === 0 ? time : combineWatermarks(upstream, (one) => watermarks.ofTopic(one)),
+      )
+      await this.#task.advanceWatermarks(() => this.#processQueued(1).then(pause))
+      await this.#processQueued(1)
+    }
   }
 
   /** Runs the wall-clock punctuators that are due. */

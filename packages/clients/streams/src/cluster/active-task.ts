@@ -18,7 +18,7 @@ export class ActiveTask {
   readonly id: string
   readonly task: Task
   readonly inputs: readonly RecordQueue[]
-  readonly #committed = new Map<RecordQueue, number>()
+  readonly #committed = new Map<RecordQueue, OffsetAndMetadata>()
   #idleSince: number | null = null
 
   constructor(id: string, task: Task, inputs: readonly RecordQueue[]) {
@@ -47,20 +47,14 @@ export class ActiveTask {
 
   /** Returns the offsets changed since the last commit. Throws if the task has just been revoked. */
   uncommitted(consumer: Consumer): OffsetAndMetadata[] {
-    const { assignment } = consumer
     const changed: OffsetAndMetadata[] = []
-    const metadata = encodeMetadata(this.task.offsetMetadata.current)
     for (const input of this.inputs) {
-      const { topic, partition, head } = input
-      if (!assignment.some((one) => one.topic === topic && one.partition === partition)) {
-        throw new KafkaError(
-          'UNKNOWN_MEMBER_ID',
-          `the group has removed this member, so it cannot commit the task ${this.id}`,
-        )
-      }
-      const offset = head?.offset ?? consumer.position(input)
+      const { topic, partition } = input
+      const offset = this.#positionOf(input, consumer)
+      const metadata = encodeMetadata(this.task.offsetMetadata.ofInput(topic))
+      const committed = this.#committed.get(input)
       // `isChanged` covers a recreated topic, which can reach the same offset after the group's commit was deleted.
-      if (offset !== null && (input.isChanged || offset !== this.#committed.get(input))) {
+      if (offset !== null && (input.isChanged || offset !== committed?.offset || metadata !== committed.metadata)) {
         changed.push({ topic, partition, offset, metadata })
       }
     }
@@ -72,9 +66,30 @@ export class ActiveTask {
     for (const input of this.inputs) {
       const committed = offsets.find(({ topic, partition }) => topic === input.topic && partition === input.partition)
       if (committed === undefined) continue
-      this.#committed.set(input, committed.offset)
+      this.#committed.set(input, committed)
       input.isChanged = false
     }
+  }
+
+  /** Passes the watermarks that the inputs have reached to the task. Throws if the task has just been revoked. */
+  collectWatermarks(consumer: Consumer): void {
+    const watermarks = this.task.watermarks!
+    watermarks.idleTopics.clear()
+    for (const input of this.inputs) {
+      watermarks.raise(input.topic, input.takeWatermark(this.#positionOf(input, consumer) ?? -1))
+      if (input.isIdle) watermarks.idleTopics.add(input.topic)
+    }
+    // A merged topic with fewer partitions sends this task nothing, so it must not hold the task back.
+    const absent = this.task.topics.filter((topic) => !this.inputs.some((input) => input.topic === topic))
+    for (const topic of absent) watermarks.raise(topic, Number.MAX_SAFE_INTEGER)
+  }
+
+  #positionOf(input: RecordQueue, consumer: Consumer): number | null {
+    if (consumer.isAssigned(input)) return input.head?.offset ?? consumer.position(input)
+    throw new KafkaError(
+      'UNKNOWN_MEMBER_ID',
+      `the group has removed this member, so it cannot commit the task ${this.id}`,
+    )
   }
 
   #nextInput(consumer: Consumer, now: number): RecordQueue | null {
@@ -84,7 +99,7 @@ export class ActiveTask {
     for (const input of this.inputs) {
       const { head } = input
       if (head === null) missing.push(input)
-      else {
+      else if (!input.isBlocked) {
         input.time ??= this.task.timeOf(head)
         if (next === null || input.time < next.time!) next = input
       }

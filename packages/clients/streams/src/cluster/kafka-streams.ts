@@ -8,11 +8,13 @@ import type { StreamsMetrics } from '../runtime/task.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
+import { Lineage } from '../watermarks/lineage.ts'
 import type { Window } from '../windows.ts'
 import { GlobalStores } from './global-stores.ts'
+import { GroupProgress } from './group-progress.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
 import { createInternalTopics } from './internal-topics.ts'
-import { checkOptions, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
+import { checkOptions, checkWatermarks, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
 import { SourcePatterns } from './patterns.ts'
 import { prepareStores } from './prepare-stores.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
@@ -42,7 +44,7 @@ export class KafkaStreams {
   readonly #registry: RegistryConnection | undefined
   readonly #queries: Queries
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
-  #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
+  #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
   /** Empty except on the main stream thread. */
   #workers: readonly StreamWorker[] = []
@@ -57,6 +59,7 @@ export class KafkaStreams {
     if ('build' in topology)
       throw new StreamsError('INVALID_CONFIG', 'this is a StreamsBuilder. Pass its topology: `builder.build()`')
     checkOptions(options)
+    if (options.watermarks !== undefined) checkWatermarks(topology, options.watermarks)
     this.#groupProtocol = groupProtocolOf(topology, options)
     this.#topology = topology
     this.#options = options
@@ -78,7 +81,11 @@ export class KafkaStreams {
   metrics(): Readonly<StreamsMetrics> {
     const all = [this.#metrics, ...this.#workers.map(({ metrics }) => metrics)]
     const sum = (name: keyof StreamsMetrics): number => all.reduce((total, one) => total + one[name], 0)
-    return { droppedRecords: sum('droppedRecords'), restoredRecords: sum('restoredRecords') }
+    return {
+      droppedRecords: sum('droppedRecords'),
+      lateRecords: sum('lateRecords'),
+      restoredRecords: sum('restoredRecords'),
+    }
   }
 
   /**
@@ -100,6 +107,13 @@ export class KafkaStreams {
     await this.#running?.catch(() => {})
     await this.#globals?.close()
     await this.#stateDir?.close()
+  }
+
+  /** @internal Waits for all members to process the existing records. See `GroupProgress.untilProcessed`. */
+  async caughtUp(signal: AbortSignal, extent: 'records' | 'watermarks'): Promise<void> {
+    const { kafka, applicationId } = this.#options
+    const lineage = new Lineage(this.#topology, applicationId)
+    await new GroupProgress(kafka, applicationId, lineage).untilProcessed(lineage.topics, signal, extent)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -214,10 +228,11 @@ export class KafkaStreams {
   async #runThread(processId: string, threadNumber: number): Promise<void> {
     this.#processId = processId
     const threadId = `${processId}-${threadNumber}`
-    const { kafka, applicationId, processingGuarantee = 'at_least_once' } = this.#options
+    const { kafka, applicationId, processingGuarantee = 'at_least_once', watermarks } = this.#options
     const { clock, logger } = kafka.engine.world
     const isExactlyOnce = processingGuarantee === 'exactly_once_v2'
-    const commitIntervalMs = this.#options.commitIntervalMs ?? (isExactlyOnce ? 100 : 30_000)
+    const commitIntervalMs =
+      this.#options.commitIntervalMs ?? (isExactlyOnce || watermarks !== undefined ? 100 : 30_000)
     const { statestoreCacheMaxBytes = DEFAULT_CACHE_BYTES, numStreamThreads = 1 } = this.#options
     const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
     const oldMembers = new IncompatibleMembers(clock, logger, applicationId)
@@ -253,6 +268,7 @@ export class KafkaStreams {
           cacheMaxBytes: Math.floor(statestoreCacheMaxBytes / numStreamThreads),
           flushesWhenIdle: !isExactlyOnce && this.#options.commitIntervalMs === undefined,
           purgeIntervalMs,
+          watermarks,
           sessionTimeoutMs: this.#options.sessionTimeoutMs,
           transactionTimeoutMs: this.#options.transactionTimeoutMs,
           applicationServer: this.#options.applicationServer,

@@ -5,6 +5,14 @@ import { type ExceptionHandlers, HANDLER_OPTIONS } from '../runtime/exception-ha
 import { checkCacheBytes } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 
+export interface WatermarkOptions {
+  /**
+   * A source partition that is fully processed and receives nothing for this long stops holding back event time.
+   * Default 60 s. `Infinity` waits for every partition.
+   */
+  readonly idleTimeoutMs?: number
+}
+
 export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly kafka: Kafka
   /**
@@ -82,6 +90,12 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    * once per commit interval.
    */
   readonly waitingTopics?: () => readonly string[]
+  /**
+   * Advances event time with the slowest upstream partition, so that windows and joins give the same results live and
+   * over a backlog. Joins also wait for versioned tables to load. All members of the group must set this, so none can
+   * be a Java application. It changes the default of `commitIntervalMs` to 100 ms. Default: stream time, as in Java.
+   */
+  readonly watermarks?: WatermarkOptions | undefined
   /** @internal Called before each record. While it returns false, processing pauses. May throw to fail the instance. */
   readonly mayProcess?: (() => boolean) | undefined
   /** @internal Receives each change in the size of the active tasks' in-memory state, in bytes. May throw on growth. */
@@ -106,6 +120,7 @@ const OPTIONS: OptionRules<KafkaStreamsOptions> = {
   repartitionPurgeIntervalMs: option.number,
   reportIntervalMs: option.number,
   waitingTopics: option.function,
+  watermarks: option.object,
   mayProcess: option.function,
   onStateChange: option.function,
   ...HANDLER_OPTIONS,
@@ -139,6 +154,18 @@ export function checkOptions(options: KafkaStreamsOptions): void {
       'functions cannot move to other threads: set `threadModule` to a file whose default export is a function that returns this KafkaStreams',
     )
   }
+}
+
+export function checkWatermarks(topology: Topology, watermarks: WatermarkOptions): void {
+  const problem = optionsProblem('`watermarks`', watermarks, { idleTimeoutMs: option.number })
+  if (problem !== null) throw new StreamsError('INVALID_CONFIG', problem)
+  if (!((watermarks.idleTimeoutMs ?? 1) > 0))
+    throw new StreamsError('INVALID_CONFIG', '`watermarks.idleTimeoutMs` must be greater than 0')
+  if ([...topology.stores.values()].some(({ layout }) => layout === 'grace'))
+    throw new StreamsError(
+      'INVALID_CONFIG',
+      'with `watermarks`, a join already waits for its versioned table: remove its `gracePeriodMs`',
+    )
 }
 
 export function groupProtocolOf(topology: Topology, options: KafkaStreamsOptions): 'auto' | 'streams' | 'classic' {

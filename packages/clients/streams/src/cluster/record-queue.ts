@@ -1,5 +1,7 @@
 import type { ConsumerRecord, RecordBatch } from '@ottla/client'
 
+const MAX_PENDING_WATERMARKS = 1000
+
 /** The fetched records of one partition that a task has not processed yet. */
 export class RecordQueue {
   readonly topic: string
@@ -10,6 +12,11 @@ export class RecordQueue {
   time: number | null = null
   /** True if a record was taken since the last commit. */
   isChanged = false
+  /** Records from this offset on wait for a table. See `TableBarrier`. */
+  offsetLimit: number = Infinity
+  /** True if all partitions of this topic and upstream of it are idle. */
+  isIdle = false
+  #pendingWatermarks: { readonly offset: number; readonly time: number }[] = []
   #release: () => void = () => {}
 
   constructor(topic: string, partition: number) {
@@ -20,6 +27,24 @@ export class RecordQueue {
   /** The next record, or null if there is none. */
   get head(): ConsumerRecord | null {
     return this.#batch?.records[this.#position] ?? null
+  }
+
+  get isBlocked(): boolean {
+    return (this.head?.offset ?? -1) >= this.offsetLimit
+  }
+
+  /** Adds a watermark that applies once all records before `offset` are processed. */
+  addWatermark(offset: number, time: number): void {
+    if (time <= (this.#pendingWatermarks.at(-1)?.time ?? -1)) return
+    if (this.#pendingWatermarks.length >= MAX_PENDING_WATERMARKS)
+      this.#pendingWatermarks = this.#pendingWatermarks.filter((_, index) => index % 2 === 0)
+    this.#pendingWatermarks.push({ offset, time })
+  }
+
+  /** Returns the newest watermark that has become valid at `position`, or -1. */
+  takeWatermark(position: number): number {
+    const reached = this.#pendingWatermarks.findLastIndex(({ offset }) => offset <= position)
+    return this.#pendingWatermarks.splice(0, reached + 1).at(-1)?.time ?? -1
   }
 
   /** Adds the next records. Resolves when they are processed, or when the consumer takes the rest back. */
@@ -45,6 +70,8 @@ export class RecordQueue {
   /** Returns unprocessed records to the consumer if the partition is revoked or the consumer stops. */
   releaseIfStale(): void {
     if (this.#batch?.isStale === true) this.close()
+    // Loading a table can take longer than `maxPollIntervalMs`.
+    else if (this.isBlocked) this.#batch!.touch()
   }
 
   close(): void {

@@ -29,7 +29,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
         applicationId: 'app',
         isolationLevel: 'read_committed',
         saved: saved as unknown as SavedState,
-        metrics: { droppedRecords: 0, restoredRecords: 0 },
+        metrics: { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 },
       },
     )
   const restored = restoreAll()

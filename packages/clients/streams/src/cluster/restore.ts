@@ -1,8 +1,10 @@
 import type { ConsumerRecord, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { StreamsError } from '../errors.ts'
+import type { RawRecord } from '../record.ts'
 import type { StreamsMetrics, Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
+import { EVENT_TIME_HEADER, readTimeHeader } from '../watermarks/headers.ts'
 import type { ChangelogPosition, SavedState } from './saved-state.ts'
 
 const FETCH_BYTES = 8 * 1024 * 1024
@@ -109,7 +111,7 @@ function changelogApplier(
     const { topic, offset, leaderEpoch } = records.at(-1)!
     const store = byTopic.get(topic)!
     try {
-      for (const record of records) store.restore(record)
+      for (const record of records) store.restore(withEventTime(record))
     } catch (cause) {
       throw new StreamsError(
         'RESTORE_FAILED',
@@ -129,4 +131,9 @@ function changelogApplier(
     await saved?.saveRestored(task)
     return null
   }
+}
+
+function withEventTime(record: ConsumerRecord): RawRecord {
+  const timestamp = readTimeHeader(record.headers, EVENT_TIME_HEADER)
+  return timestamp === undefined ? record : { key: record.key, value: record.value, headers: record.headers, timestamp }
 }

@@ -8,13 +8,16 @@ import { sourceTopics, topicName } from '../runtime/topic-names.ts'
 import type { CacheBudget } from '../state/record-cache.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
+import { Lineage } from '../watermarks/lineage.ts'
 import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
+import { GroupProgress } from './group-progress.ts'
 import { storesOf } from './internal-topics.ts'
 import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
+import type { WatermarkOptions } from './options.ts'
 import { RecordCollector } from './record-collector.ts'
 import { RecordQueue } from './record-queue.ts'
 import { RepartitionPurge } from './repartition-purge.ts'
@@ -24,7 +27,9 @@ import { isRebalancing } from './retriable-errors.ts'
 import { SavedState } from './saved-state.ts'
 import { Standbys } from './standbys.ts'
 import { endpointOf, subtopologiesOf } from './streams-group.ts'
+import { TableBarrier } from './table-barrier.ts'
 import type { SubTopologyTasks } from './task-assignor.ts'
+import { WatermarkTracker } from './watermark-tracker.ts'
 
 export interface ThreadOptions {
   readonly kafka: Kafka
@@ -42,6 +47,7 @@ export interface ThreadOptions {
   /** Flushes the record cache when idle, without waiting for a commit. Never set with exactly-once. */
   readonly flushesWhenIdle: boolean
   readonly purgeIntervalMs: number
+  readonly watermarks: WatermarkOptions | undefined
   readonly sessionTimeoutMs: number | undefined
   readonly transactionTimeoutMs: number | undefined
   readonly globals: GlobalStores
@@ -62,6 +68,7 @@ const MAX_RECORDS_PER_TASK = 500
 const POLL_INTERVAL_MS = 20
 /** The least time between two flushes of the record cache without a commit, in ms. */
 const IDLE_FLUSH_MS = 100
+const DEFAULT_IDLE_TIMEOUT_MS = 60_000
 
 /** One group member and its tasks. `#mutex` serializes processing, commits and assignment changes. */
 export class StreamThread {
@@ -82,6 +89,10 @@ export class StreamThread {
   readonly #stepCounts = new Map<string, StepCounts>()
   readonly #reports: Reports
   readonly #cache: CacheBudget
+  /** Both are undefined without watermarks. */
+  readonly #progress: GroupProgress | undefined
+  readonly #tableBarrier: TableBarrier | undefined
+  readonly #stopped = new AbortController()
   #nextIdleFlush = 0
   #transaction: Transaction | null = null
   readonly #mutex = new Mutex()
@@ -94,7 +105,7 @@ export class StreamThread {
   #error: unknown = null
 
   constructor(options: ThreadOptions) {
-    const { kafka, topology, applicationId, sessionTimeoutMs } = options
+    const { kafka, topology, applicationId } = options
     this.#options = options
     this.#cache = { maxBytes: options.cacheMaxBytes, bytes: 0 }
     this.#clock = kafka.engine.world.clock
@@ -103,6 +114,8 @@ export class StreamThread {
       topics: sourceTopics(applicationId, topology, part),
       hasState: storesOf(topology, part).length > 0,
     }))
+    this.#progress = options.watermarks && new GroupProgress(kafka, applicationId, new Lineage(topology, applicationId))
+    this.#tableBarrier = this.#progress && new TableBarrier(this.#progress, this.#stopped.signal)
     this.#producer = producerOf(options)
     this.#savedState = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
@@ -122,7 +135,62 @@ export class StreamThread {
     const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
     this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
     this.#nextCommitAt = this.#clock.monotonic() + options.commitIntervalMs
-    this.#consumer = kafka.consumer({
+    this.#consumer = this.#createConsumer()
+    this.#reports = new Reports({
+      ...options,
+      intervalMs: options.reportIntervalMs,
+      counts: this.#stepCounts,
+      tasks: () => Array.from(this.tasks.values(), ({ id, task }) => ({ id, waiting: (step) => task.waiting(step) })),
+      lags: () => this.#consumer.lag(),
+    })
+  }
+
+  /** Processes records until `close`. Rejects if that fails. Then another thread can continue at the last commit. */
+  async run(): Promise<void> {
+    const { metadata } = this.#options.kafka.engine
+    const partitions = this.#topics.map((topic) => metadata.topic(topic)?.partitions.length ?? 1)
+    const reading = this.#consumer.run({
+      eachBatch: (batch) => this.#enqueueBatch(batch),
+      autoResolve: false,
+      concurrency: partitions.reduce((sum, count) => sum + count, 0),
+    })
+    this.#standbys.start()
+    this.#reports.start()
+    if (this.#progress !== undefined) {
+      const { kafka, watermarks: { idleTimeoutMs = DEFAULT_IDLE_TIMEOUT_MS } = {} } = this.#options
+      this.#watch(new WatermarkTracker(kafka, this.#progress, this.#inputs, idleTimeoutMs).run(this.#stopped.signal))
+    }
+    reading.catch((error: unknown) => this.#fail(error))
+    try {
+      while (!this.#isClosed) {
+        if ((await this.#mutex.runExclusive(() => this.#runOnce())) === 0) await this.#waitForWork()
+        else await new Promise<void>((resolve) => this.#clock.defer(resolve))
+      }
+    } catch (error) {
+      this.#fail(error)
+      this.#closeTasks([...this.tasks.keys()])
+      await this.#consumer.close()
+    } finally {
+      this.#stopped.abort()
+    }
+    await this.#standbys.close()
+    await this.#reports.close()
+    await this.#producer.close()
+    if (this.#error !== null) throw this.#error as Error
+  }
+
+  /** Commits and leaves the group. */
+  async close(): Promise<void> {
+    // The `run` loop continues meanwhile, because it must release unprocessed records.
+    await this.#consumer.close()
+    this.#isClosed = true
+    this.#wake()
+  }
+
+  #createConsumer(): Consumer {
+    const options = this.#options
+    const { kafka, topology, applicationId, sessionTimeoutMs } = options
+    return kafka.consumer({
       groupId: applicationId,
       topics: this.#topics,
       autoOffsetReset: 'earliest',
@@ -155,49 +223,6 @@ export class StreamThread {
       onPartitionsRevoked: (partitions) => this.#mutex.runExclusive(() => this.#onRevoked(partitions)),
       onPartitionsLost: (partitions) => this.#mutex.runExclusive(() => this.#onLost(partitions)),
     })
-    this.#reports = new Reports({
-      ...options,
-      intervalMs: options.reportIntervalMs,
-      counts: this.#stepCounts,
-      tasks: () => Array.from(this.tasks.values(), ({ id, task }) => ({ id, waiting: (step) => task.waiting(step) })),
-      lags: () => this.#consumer.lag(),
-    })
-  }
-
-  /** Processes records until `close`. Rejects if that fails. Then another thread can continue at the last commit. */
-  async run(): Promise<void> {
-    const { metadata } = this.#options.kafka.engine
-    const partitions = this.#topics.map((topic) => metadata.topic(topic)?.partitions.length ?? 1)
-    const reading = this.#consumer.run({
-      eachBatch: (batch) => this.#enqueueBatch(batch),
-      autoResolve: false,
-      concurrency: partitions.reduce((sum, count) => sum + count, 0),
-    })
-    this.#standbys.start()
-    this.#reports.start()
-    reading.catch((error: unknown) => this.#fail(error))
-    try {
-      while (!this.#isClosed) {
-        if ((await this.#mutex.runExclusive(() => this.#runOnce())) === 0) await this.#waitForWork()
-        else await new Promise<void>((resolve) => this.#clock.defer(resolve))
-      }
-    } catch (error) {
-      this.#fail(error)
-      this.#closeTasks([...this.tasks.keys()])
-      await this.#consumer.close()
-    }
-    await this.#standbys.close()
-    await this.#reports.close()
-    await this.#producer.close()
-    if (this.#error !== null) throw this.#error as Error
-  }
-
-  /** Commits and leaves the group. */
-  async close(): Promise<void> {
-    // The `run` loop continues meanwhile, because it must release unprocessed records.
-    await this.#consumer.close()
-    this.#isClosed = true
-    this.#wake()
   }
 
   get #topics(): string[] {
@@ -211,6 +236,14 @@ export class StreamThread {
   #fail(error: unknown): void {
     this.#error ??= error
     this.#wake()
+  }
+
+  /** Wakes the thread when background work completes, and fails it if the work does. */
+  #watch(work: Promise<void>): void {
+    work.then(
+      () => this.#wake(),
+      (error: unknown) => this.#stopped.signal.aborted || this.#fail(error),
+    )
   }
 
   /** Returns the number of processed records. */
@@ -292,13 +325,31 @@ export class StreamThread {
   async #enqueueBatch(batch: RecordBatch): Promise<void> {
     const input = this.#inputs.get(`${batch.topic}/${batch.partition}`)
     if (input === undefined || this.#error !== null) return
+    if (this.#tableBarrier !== undefined) this.#watch(this.#tableBarrier.admit(input, batch))
     const done = input.offer(batch)
     this.#wake()
     await done
   }
 
+  async #advanceWatermarks(): Promise<void> {
+    let results = 0
+    const pause = async (): Promise<void> => {
+      this.#options.mayProcess?.()
+      if (++results % MAX_RECORDS_PER_TASK !== 0) return
+      await this.#ensureTransaction()
+      await this.#recordCollector.send(this.#transaction)
+      await new Promise<void>((resolve) => this.#clock.defer(resolve))
+    }
+    for (const active of this.tasks.values()) {
+      active.task.start()
+      active.collectWatermarks(this.#consumer)
+      await active.task.advanceWatermarks(pause)
+    }
+  }
+
   /** Flushes the output of all tasks, then commits their offsets. */
   async #commit(isLast = false): Promise<void> {
+    if (this.#progress !== undefined) await this.#advanceWatermarks()
     for (const { task } of this.tasks.values()) await task.drain()
     // Lost tasks have not released their share of the cache.
     this.#cache.bytes = 0
@@ -400,6 +451,7 @@ export class StreamThread {
         // Async functions may end after the task has moved away.
         if (this.tasks.get(id)?.task === task) this.#recordCollector.add(record)
       },
+      watermarks: this.#progress && { lineage: this.#progress.lineage },
       defersStart: true,
       wake: () => this.#wake(),
     })
@@ -422,7 +474,7 @@ export class StreamThread {
 
   /** Loads the timestamps up to which final results were emitted. The stores retain all later windows. */
   async #readCommittedTimes({ topics, partition, offsetMetadata }: Task): Promise<void> {
-    if (!this.#options.topology.needsOffsetMetadata) return
+    if (!this.#options.topology.needsOffsetMetadata && this.#progress === undefined) return
     const { metadata } = this.#options.kafka.engine
     const inputs = topics.filter((topic) => partition < (metadata.topic(topic)?.partitions.length ?? 0))
     const committed = await this.#consumer.committed(inputs.map((topic) => ({ topic, partition })))

@@ -1,6 +1,7 @@
 import { NO_HEADERS, type StreamRecord } from '../record.ts'
 import type { ProcessorSupplier, Step } from '../runtime/processor.ts'
 import type { Session, SessionStore } from '../state/session-store.ts'
+import { latenessClock } from '../watermarks/watermark.ts'
 import type { SessionWindows, Window } from '../windows.ts'
 import type { Aggregation } from './aggregate.ts'
 import type { Awaitable } from './stream-steps.ts'
@@ -26,11 +27,11 @@ export function aggregateSessions<K, V, A>(
   return (context) => {
     const store = context.store<SessionStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    let streamTime = -1
+    const timeOf = latenessClock(context.watermarkOf(storeName))
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined) return context.drop(record, 'its key is null')
-      streamTime = Math.max(streamTime, timestamp)
+      const streamTime = timeOf(record)
       const closeTime = streamTime - graceMs - gapMs
       const run = (): Awaitable<Update<A> | null> => {
         const merged = store.findSessions(key, timestamp - gapMs, timestamp + gapMs)
@@ -44,7 +45,7 @@ export function aggregateSessions<K, V, A>(
         return result instanceof Promise ? result.then(update) : update(result)
       }
       return context.call(record, run, (update) => {
-        if (update === null) context.drop(record, 'its session is closed')
+        if (update === null) context.dropLate(record, 'its session is closed')
         else replace(forward, store, record as StreamRecord<K, V>, update)
       })
     }

@@ -2,6 +2,7 @@ import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import type { WindowStore } from '../state/window-store.ts'
+import { latenessClock } from '../watermarks/watermark.ts'
 import type { SlidingWindows } from '../windows.ts'
 import type { Aggregation } from './aggregate.ts'
 import { type Awaitable, after, allOf } from './stream-steps.ts'
@@ -29,15 +30,15 @@ export function aggregateSliding<K, V, A>(
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    let streamTime = -1
+    const timeOf = latenessClock(context.watermarkOf(storeName))
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined || value === null || value === undefined) {
         return context.drop(record, 'its key or value is null')
       }
-      streamTime = Math.max(streamTime, timestamp)
+      const streamTime = timeOf(record)
       const closeTime = streamTime - graceMs
-      if (timestamp + timeDifferenceMs < closeTime) return context.drop(record, 'its window is closed')
+      if (timestamp + timeDifferenceMs < closeTime) return context.dropLate(record, 'its window is closed')
       const run = (): Awaitable<(readonly [WindowChange<A>, A | null])[]> => {
         const found = store.fetchRange(key, Math.max(0, timestamp - 2 * timeDifferenceMs), timestamp + 1)
         const find = timestamp < timeDifferenceMs ? findEarlyChanges : findChanges
@@ -52,7 +53,7 @@ export function aggregateSliding<K, V, A>(
         for (const [{ start, old, timestamp: newest, isAdding }, newValue] of results) {
           const window = { start, end: start + timeDifferenceMs }
           if (isAdding && window.end < closeTime) {
-            context.drop(record, 'its window is closed')
+            context.dropLate(record, 'its window is closed')
             continue
           }
           store.put(key, start, newValue, newValue === null ? timestamp : newest, record)

@@ -1,9 +1,11 @@
 // The steps that aggregate records by key, and by key and window.
+
 import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import type { WindowStore } from '../state/window-store.ts'
+import { latenessClock } from '../watermarks/watermark.ts'
 import type { TimeWindows, Window } from '../windows.ts'
 import type { Awaitable } from './stream-steps.ts'
 import { forwarder } from './table-steps.ts'
@@ -58,7 +60,7 @@ export function aggregateWindows<K, V, A>(
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    let streamTime = -1
+    const timeOf = latenessClock(context.watermarkOf(storeName))
     const update = (record: StreamRecord<K, V>, window: Window): void => {
       const { key, value, timestamp } = record
       let stored: ValueAndTimestamp<A> | null
@@ -76,10 +78,10 @@ export function aggregateWindows<K, V, A>(
     }
     return (record) => {
       if (record.key === null || record.key === undefined) return context.drop(record, 'its key is null')
-      streamTime = Math.max(streamTime, record.timestamp)
+      const streamTime = timeOf(record)
       for (const window of windows.windowsFor(record.timestamp)) {
         if (window.end > streamTime - windows.graceMs) update(record as StreamRecord<K, V>, window)
-        else context.drop(record, 'its window is closed')
+        else context.dropLate(record, 'its window is closed')
       }
       return undefined
     }

@@ -1,7 +1,7 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import { type KeyValueSerdes, long } from '../serdes.ts'
 import type { StoreBuilder } from '../state/store.ts'
-import type { Graph, GraphNode } from './graph.ts'
+import type { Graph, GraphNode, WindowTiming } from './graph.ts'
 import type { StoreOptions } from './options.ts'
 import { repartitionNode } from './repartition.ts'
 import { KTable } from './table.ts'
@@ -18,8 +18,8 @@ interface AggregationSpec<K, A> {
   readonly store: StoreBuilder
   readonly supplier: ProcessorSupplier
   readonly view: TableView<K, A>
-  readonly graceMs?: number
-  readonly needsOffsetMetadata?: boolean
+  readonly timing?: WindowTiming
+  readonly emitsFinal?: boolean
 }
 
 /** Adds aggregations of one group to the graph, with a repartition topic before them if keys have changed. */
@@ -55,20 +55,25 @@ export class Aggregates<K, V> {
       store,
       supplier,
       view,
-      graceMs,
-      needsOffsetMetadata = false,
+      timing,
+      emitsFinal = false,
     } = make(storeName, (options.value ?? this.#graph.defaults.value) as KeyValueSerdes<K2, A>['value'])
     const node = this.#graph.add({
       name,
       store: options.store,
       parents: [this.source(storeName)],
-      ...(graceMs === undefined ? {} : { graceMs }),
+      timing,
       write: (topology, parents) => {
         topology.addStep({ name, supplier, parents }).addStateStore(store, name)
-        topology.needsOffsetMetadata ||= needsOffsetMetadata
+        topology.needsOffsetMetadata ||= emitsFinal
+        if (emitsFinal) topology.outputDelays.set(name, timing!.graceMs + timing!.spanMs)
       },
     })
-    return new KTable(this.#graph, node, serdes, { sendOldValues: () => true, view: () => view })
+    return new KTable(this.#graph, node, serdes, {
+      sendOldValues: () => true,
+      view: () => view,
+      isVersioned: store.isVersioned === true,
+    })
   }
 
   /** All aggregations of a group with a name share one repartition topic. */

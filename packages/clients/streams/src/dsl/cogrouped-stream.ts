@@ -6,7 +6,7 @@ import type { StoreBuilder } from '../state/store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows, type Windowed } from '../windows.ts'
 import { type Aggregation, aggregate } from './aggregate.ts'
 import type { Aggregates } from './aggregates.ts'
-import type { Graph } from './graph.ts'
+import type { Graph, WindowTiming } from './graph.ts'
 import type { KGroupedStream } from './grouped-stream.ts'
 import type { StoreOptions, WindowStoreOptions } from './options.ts'
 import { type Awaitable, passThrough } from './stream-steps.ts'
@@ -26,7 +26,7 @@ interface CogroupSpec<K, K2, A> {
   readonly serdes: KeyValueSerdes<K2, A>
   readonly store: StoreBuilder
   readonly view: TableView<K2, A>
-  readonly graceMs?: number
+  readonly timing?: WindowTiming
   readonly step: (next: Aggregator<K, A>) => ProcessorSupplier
 }
 
@@ -100,14 +100,14 @@ export class CogroupedKStream<K, A> {
     const sources = this.#inputs.map(({ group }) => group.source(storeName))
     const { key } = this.#inputs[0]!.group.serdes
     const result = make(storeName, { key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>)
-    const { serdes, store, view, graceMs } = result
+    const { serdes, store, view, timing } = result
     const steps = this.#inputs.map(({ next }, at) => {
       const name = graph.name(prefix, options.name && `${options.name}-cogroup-agg-${at}`)
       const supplier = result.step(next)
       return graph.add({
         name,
         parents: [sources[at]!],
-        ...(graceMs === undefined ? {} : { graceMs }),
+        timing,
         write: (topology, parents) => {
           topology.addStep({ name, supplier, parents }).addStateStore(store, name)
         },

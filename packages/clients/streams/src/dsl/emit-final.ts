@@ -1,4 +1,4 @@
-import type { StreamRecord } from '../record.ts'
+import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { StateStore } from '../state/store.ts'
 import type { Windowed } from '../windows.ts'
@@ -35,23 +35,30 @@ export function emitFinal(
     // the store is restored.
     allowExpiry(store, -1)
     context.offsetMetadata.onCommit(() => allowExpiry(store, context.offsetMetadata.get(storeName) ?? -1))
+    function* emitClosed(time: number, { headers, origin }: Pick<StreamRecord, 'headers' | 'origin'>): Iterable<void> {
+      const closeTime = time - graceMs
+      const last = context.offsetMetadata.get(storeName) ?? -1
+      if (closeTime <= last) return
+      for (const { key, value, timestamp } of findClosed(store, last, closeTime)) {
+        context.forward({ key, value: { newValue: value, oldValue: null }, timestamp, headers, origin })
+        yield
+      }
+      context.offsetMetadata.set(storeName, closeTime)
+    }
+    const watermark = context.watermarkOf(storeName)
+    if (watermark !== undefined) {
+      watermark.onAdvance((time) => emitClosed(time, { headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }))
+      return step
+    }
     return (record) => {
       step(record)
       if (!advancesTime(record) || record.timestamp <= streamTime) return
       streamTime = record.timestamp
-      const closeTime = streamTime - graceMs
       // The results of earlier records may still be in flight.
       context.call(
         record,
         () => null,
-        () => {
-          const last = context.offsetMetadata.get(storeName) ?? -1
-          if (closeTime <= last) return
-          for (const { key, value, timestamp } of findClosed(store, last, closeTime)) {
-            context.forward({ ...record, key, value: { newValue: value, oldValue: null }, timestamp })
-          }
-          context.offsetMetadata.set(storeName, closeTime)
-        },
+        () => void Array.from(emitClosed(record.timestamp, record)),
       )
     }
   }

@@ -3,6 +3,14 @@ import { defaultKey, defaultValue, type KeyValueSerdes } from '../serdes.ts'
 import type { ConsumedOptions, Topology } from '../topology/topology.ts'
 import type { KStream } from './stream.ts'
 
+export interface WindowTiming {
+  /** How long after its end a window closes. */
+  readonly graceMs: number
+  /** How far the timestamp of a result can lie before the end of its window. */
+  readonly spanMs: number
+  readonly isEndInclusive: boolean
+}
+
 /** One operation of the application. It writes one or more nodes into the topology. */
 export interface GraphNode {
   /** The name of the topology's node that the next operations follow. */
@@ -11,7 +19,7 @@ export interface GraphNode {
   /** `keepsNullKeys` is true if a later operation can use records without a key. */
   readonly write: (topology: Topology, parents: readonly string[], keepsNullKeys: boolean) => void
   /** Set for windowed aggregations. `suppress` needs it. */
-  readonly graceMs?: number
+  readonly timing?: WindowTiming | undefined
   /** The name that the application has chosen for the store of a table. */
   readonly store?: string | undefined
   /** True for left joins. */

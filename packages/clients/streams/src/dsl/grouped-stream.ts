@@ -1,12 +1,11 @@
 import type { KeyValueSerdes } from '../serdes.ts'
-import { keyValueStore } from '../state/key-value-store.ts'
-import { withCache } from '../state/record-cache.ts'
+import { tableStore } from '../state/versioned-store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
 import { type Aggregation, aggregate, counting, reducing } from './aggregate.ts'
 import { Aggregates, type Grouping } from './aggregates.ts'
 import { CogroupedKStream } from './cogrouped-stream.ts'
 import type { Graph, GraphNode } from './graph.ts'
-import type { StoreOptions } from './options.ts'
+import type { StoreOptions, TableOptions } from './options.ts'
 import { SessionWindowedKStream } from './session-windowed-stream.ts'
 import type { Awaitable } from './stream-steps.ts'
 import type { KTable } from './table.ts'
@@ -42,7 +41,7 @@ export class KGroupedStream<K, V> {
   aggregate<A>(
     initializer: () => A,
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
-    options: StoreOptions<A> = {},
+    options: TableOptions<A> = {},
   ): KTable<K, A> {
     const aggregation = { initial: initializer, next: aggregator as Aggregation<K, V, A>['next'] }
     return this.#table('KSTREAM-AGGREGATE-', aggregation, options)
@@ -69,11 +68,11 @@ export class KGroupedStream<K, V> {
       : new TimeWindowedKStream(this.#aggregates, windows)
   }
 
-  #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: StoreOptions<A>): KTable<K, A> {
+  #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: TableOptions<A>): KTable<K, A> {
     return this.#aggregates.table(prefix, options, (store, value) => {
       const serdes = { key: this.#aggregates.serdes.key, value }
       const supplier = aggregate(store, aggregation)
-      return { serdes, store: withCache(keyValueStore(store, serdes), options), supplier, view: storeView(store) }
+      return { serdes, store: tableStore(store, serdes, options), supplier, view: storeView(store) }
     })
   }
 }

@@ -1,8 +1,9 @@
-import type { StreamRecord } from '../record.ts'
+import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { type JoinStore, joinStore } from '../state/join-store.ts'
 import { type UnmatchedStore, unmatchedStore } from '../state/unmatched-store.ts'
+import { latenessClock } from '../watermarks/watermark.ts'
 import type { JoinWindows } from '../windows.ts'
 import type { Graph, GraphNode } from './graph.ts'
 
@@ -38,27 +39,25 @@ export function joinStreams<K, L, R>(
   const generatedRight = graph.name(emitsUnmatched.left ? 'KSTREAM-OUTEROTHER-' : 'KSTREAM-JOINOTHER-')
   const suffixLeft = emitsUnmatched.right ? '-outer-this-join' : '-this-join'
   const suffixRight = emitsUnmatched.left ? '-outer-other-join' : '-other-join'
+  const suffixShared = emitsUnmatched.right ? '-outer-shared-join' : '-left-shared-join'
   const merge = graph.name('KSTREAM-MERGE-', named('-merge'))
   const { beforeMs, afterMs, graceMs, isEager } = windows
-  const buffersUnmatched = emitsUnmatched.left && !isEager
   const retentionMs = beforeMs + afterMs + graceMs
   const storeName = (generated: string, suffix: string): string =>
     `${store === undefined ? generated : store + suffix}-store`
   const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.serdes, retentionMs)
   const rightStore = joinStore(storeName(generatedRight, suffixRight), right.serdes, retentionMs)
-  const unmatched = buffersUnmatched
-    ? unmatchedStore(
-        storeName(
-          generatedLeft.replace(/^.*-/, 'KSTREAM-OUTERSHARED-'),
-          emitsUnmatched.right ? '-outer-shared-join' : '-left-shared-join',
-        ),
-        left.serdes,
-        right.serdes,
-        { left: afterMs + graceMs, right: beforeMs + graceMs },
-      )
-    : null
-  graph.add(windowStoreNode(leftWindowed, left.node, leftStore))
-  graph.add(windowStoreNode(rightWindowed, right.node, rightStore))
+  const unmatched =
+    emitsUnmatched.left && !isEager
+      ? unmatchedStore(
+          storeName(generatedLeft.replace(/^.*-/, 'KSTREAM-OUTERSHARED-'), suffixShared),
+          left.serdes,
+          right.serdes,
+          { left: afterMs + graceMs, right: beforeMs + graceMs },
+        )
+      : null
+  graph.add(windowStoreNode(leftWindowed, left.node, leftStore, afterMs + graceMs))
+  graph.add(windowStoreNode(rightWindowed, right.node, rightStore, beforeMs + graceMs))
   const joinLeft = named(suffixLeft) ?? generatedLeft
   const joinRight = named(suffixRight) ?? generatedRight
   const common = { joiner, unmatched: unmatched?.name, beforeMs, afterMs }
@@ -88,16 +87,30 @@ export function joinStreams<K, L, R>(
         .connectStores(joinRight, [leftStore.name])
         .addStep({ name: merge, supplier: ({ forward }) => forward, parents: [joinLeft, joinRight] })
         .copartition(merge)
-      if (unmatched !== null) topology.addStateStore(unmatched, joinLeft, joinRight)
+      if (unmatched === null) return
+      topology.addStateStore(unmatched, joinLeft, joinRight)
+      topology.outputDelays.set(merge, Math.max(beforeMs, afterMs) + graceMs)
     },
   })
 }
 
 /** Forwards a record, then stores it for the other side to match. */
-function windowStoreNode<K, V>(name: string, parent: GraphNode, store: ReturnType<typeof joinStore<K, V>>): GraphNode {
+function windowStoreNode<K, V>(
+  name: string,
+  parent: GraphNode,
+  store: ReturnType<typeof joinStore<K, V>>,
+  closesAfterMs: number,
+): GraphNode {
   const supplier: ProcessorSupplier = (context) => {
     const windowStore = context.store<JoinStore<K, V>>(store.name)
+    const watermark = context.watermarkOf(store.name)
+    const timeOf = latenessClock(watermark)
     return (record) => {
+      // Java joins such a record with whatever has not expired yet, which would depend on timing here.
+      if (watermark !== undefined && record.timestamp + closesAfterMs < timeOf(record)) {
+        context.dropLate(record, 'its join window is closed')
+        return
+      }
       context.forward(record)
       if (record.key !== null && record.key !== undefined) windowStore.add(record as StreamRecord<K, V>)
     }
@@ -137,14 +150,23 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
       )
     const emitUnmatched = (record: StreamRecord, isLeft: boolean, value: unknown): void =>
       isLeft ? join(record, value, null) : join(record, null, value)
+    const watermark = search.unmatched === undefined ? undefined : context.watermarkOf(search.unmatched)
+    // Both sides share the store, so one of them emits for both.
+    if (isLeft) {
+      watermark?.onAdvance(function* (time) {
+        for (const one of unmatched!.takeClosedAt(time))
+          yield emitUnmatched({ ...one, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }, one.isLeft, one.value)
+      })
+    }
+    const usesStreamTime = unmatched !== null && watermark === undefined
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, unknown>
-      if (unmatched !== null) unmatched.newestTime = Math.max(unmatched.newestTime, timestamp)
+      if (usesStreamTime) unmatched.newestTime = Math.max(unmatched.newestTime, timestamp)
       if (value === null || value === undefined) return context.drop(record, 'its value is null')
       if (key === null || key === undefined) {
         return emitsUnmatched ? emitUnmatched(record, isLeft, value) : context.drop(record, 'its key is null')
       }
-      if (timestamp === unmatched?.newestTime) {
+      if (usesStreamTime && timestamp === unmatched.newestTime) {
         for (const one of unmatched.takeClosed(isLeft, timestamp)) {
           emitUnmatched({ ...record, key: one.key, timestamp: one.timestamp }, one.isLeft, one.value)
         }
@@ -158,7 +180,8 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
       }
       if (found.length > 0 || !emitsUnmatched) return undefined
       // There is no outer join buffer, or the record's join window has already passed.
-      if (unmatched === null || timestamp + afterMs < unmatched.newestTime) return emitUnmatched(record, isLeft, value)
+      if (unmatched === null || (usesStreamTime && timestamp + afterMs < unmatched.newestTime))
+        return emitUnmatched(record, isLeft, value)
       return unmatched.add({ isLeft, key, value, timestamp }, timestamp)
     }
   }

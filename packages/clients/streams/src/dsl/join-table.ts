@@ -1,29 +1,37 @@
 import type { StreamRecord } from '../record.ts'
-import type { ProcessorSupplier } from '../runtime/processor.ts'
+import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
 import type { GraceBuffer } from '../state/grace-buffer.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
+import { VersionedStore } from '../state/versioned-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
+interface LookupOptions {
+  /** The store in which records wait for the grace period. */
+  readonly bufferName?: string | undefined
+  /** See `TableJoinOptions`. */
+  readonly firstVersionTime?: (() => Awaitable<number>) | undefined
+}
+
 /**
  * Adds the current value of a table to each record. With `isLeft`, records without a value in the table stay, too.
- * `selector` returns the key in the table. `bufferName` is the store in which records wait for the grace period.
+ * `selector` returns the key in the table.
  */
 export function joinTable<K, V, G, T>(
   view: TableView<G, T>,
   selector: (key: K, value: V) => G,
   joiner: (value: V, tableValue: T | null, key: K) => unknown,
   isLeft: boolean,
-  bufferName?: string,
+  { bufferName, firstVersionTime }: LookupOptions = {},
 ): ProcessorSupplier {
   return (context) => {
-    const get = view.open(context)
+    const lookUp = openLookup(context, view, firstVersionTime)
     const buffer = bufferName === undefined ? null : context.store<GraceBuffer<K, V>>(bufferName)
     const joinNow = (record: StreamRecord<K, V>, tableKey: G): void => {
-      const { key, value, timestamp } = record
+      const { key, value } = record
       const hasKey = tableKey !== null && tableKey !== undefined
       // Read the table now, because an async function may run after the next change of the table.
-      const found: Awaitable<ValueAndTimestamp<T> | null> = hasKey ? get(tableKey, timestamp) : null
+      const found: Awaitable<ValueAndTimestamp<T> | null> = hasKey ? lookUp(tableKey, record) : null
       const join = (stored: ValueAndTimestamp<T> | null): unknown =>
         stored === null && !isLeft ? NO_MATCH : joiner(value, stored?.value ?? null, key)
       context.call(
@@ -48,3 +56,23 @@ export function joinTable<K, V, G, T>(
 }
 
 const NO_MATCH = Symbol('nothing')
+
+function openLookup<G, T>(
+  context: ProcessorContext,
+  view: TableView<G, T>,
+  firstVersionTime: LookupOptions['firstVersionTime'],
+): (key: G, record: StreamRecord) => Awaitable<ValueAndTimestamp<T> | null> {
+  const get = view.open(context)
+  const versioned = view.stores.map((name) => context.store(name)).find((store) => store instanceof VersionedStore)
+  if (versioned === undefined) return (key, { timestamp }) => get(key, timestamp)
+  const onMiss = (key: G, record: StreamRecord): Awaitable<ValueAndTimestamp<T> | null> =>
+    after(get(key), (current) => {
+      if (current === null) return null
+      return after(firstVersionTime?.() ?? -1, (firstTime) => {
+        if (record.timestamp < firstTime) return current
+        if (record.timestamp < versioned.historyStart) context.dropLate(record, 'the history of its table has expired')
+        return null
+      })
+    })
+  return (key, record) => after(get(key, record.timestamp), (found) => found ?? onMiss(key, record))
+}

@@ -37,6 +37,11 @@ export interface GlobalTableOptions extends StepOptions {
 export interface ProcessorOptions {
   /** The stores to connect. A string names another step's store, for example the `store` of `count`. */
   readonly stores?: readonly (string | StoreBuilder)[]
+  /**
+   * @internal For a processor that directly follows a source and assigns the timestamps. Watermarks then follow the
+   * forwarded records whose values pass this test, instead of the source.
+   */
+  readonly hasEventTime?: (value: unknown) => boolean
 }
 
 /** Options for steps that keep state. */
@@ -97,6 +102,8 @@ export interface TableJoinOptions<V> extends ValueOptions<V> {
    * Buffers each record for this many ms of stream time, so that late table updates apply. Requires a versioned table.
    */
   readonly gracePeriodMs?: number
+  /** @internal Records from before this time join the current version, because the table has no history for them. */
+  readonly firstVersionTime?: (() => number | Promise<number>) | undefined
 }
 
 export interface PrintOptions<K, V> extends StepOptions {

@@ -405,7 +405,12 @@ export class KStream<K, V> {
       parents: [parent],
       keepsNullKeys: isLeft,
       write: (topology, parents) => {
-        topology.addStep({ name, supplier: joinTable(view, (key: K) => key, joiner, isLeft, buffer[0]?.name), parents })
+        topology.addStep({
+          name,
+          supplier: joinTable(view, (key: K) => key, joiner, isLeft, { ...options, bufferName: buffer[0]?.name }),
+          parents,
+        })
+        topology.tableJoins.add(name)
         topology.addStores([...view.stores, ...buffer], name).copartition(name)
       },
     })
@@ -442,12 +447,13 @@ export class KStream<K, V> {
     })
   }
 
-  #process(name: string, supplier: ProcessorSupplier, { stores = [] }: ProcessorOptions): GraphNode {
+  #process(name: string, supplier: ProcessorSupplier, { stores = [], hasEventTime }: ProcessorOptions): GraphNode {
     return this.#graph.add({
       name,
       parents: [this.#node],
       write: (topology, parents) => {
         topology.addStep({ name, supplier, parents }).addStores(stores, name)
+        if (hasEventTime !== undefined) topology.timestampAssigners.set(name, hasEventTime)
       },
     })
   }

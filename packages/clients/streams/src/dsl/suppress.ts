@@ -3,27 +3,35 @@ import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { SuppressBuffer } from '../state/suppress-buffer.ts'
 import type { Suppressed } from '../suppressed.ts'
+import type { WindowTiming } from './graph.ts'
 import type { Change } from './table-steps.ts'
 
-/** Buffers results until stream time is `waitMs` past their time. */
+/** Buffers results until event time is `waitMs` past their time. `window` is set if only final results are wanted. */
 export function suppress<K, V>(
   store: string,
   { timeOf, whenFull, maxRecords = Number.POSITIVE_INFINITY, maxBytes = Number.POSITIVE_INFINITY }: Suppressed<K>,
   waitMs: number,
-  isFinal: boolean,
+  window: WindowTiming | null,
 ): ProcessorSupplier {
   return (context) => {
     const buffer = context.store<SuppressBuffer<K, V>>(store)
     let streamTime = -1
     const isFull = (): boolean => buffer.size > maxRecords || buffer.bytes > maxBytes
+    const emit = (result: StreamRecord<K, Change<V>>): void => {
+      // No earlier result was emitted for the window, so a tombstone is unnecessary.
+      if (window === null || result.value.newValue !== null) context.forward(result)
+    }
+    const watermark = context.watermarkOf(store)
+    watermark?.onAdvance(function* (now) {
+      const dueTime = now - waitMs - (window?.isEndInclusive === true ? 1 : 0)
+      for (const result of buffer.takeWhile((time) => time <= dueTime)) yield emit(result)
+    })
     return (record) => {
       const change = record as StreamRecord<K, Change<V>>
       streamTime = Math.max(streamTime, change.timestamp)
       buffer.put(timeOf(change.key, change.timestamp), change)
-      for (const result of buffer.takeWhile((time) => time <= streamTime - waitMs)) {
-        // No earlier result was emitted for the window, so a tombstone is unnecessary.
-        if (!isFinal || result.value.newValue !== null) context.forward(result)
-      }
+      if (watermark === undefined)
+        for (const result of buffer.takeWhile((time) => time <= streamTime - waitMs)) emit(result)
       if (!isFull()) return
       if (whenFull === 'fail') {
         const { size, bytes } = buffer

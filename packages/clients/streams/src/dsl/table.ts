@@ -8,7 +8,7 @@ import { suppressBuffer } from '../state/suppress-buffer.ts'
 import type { Suppressed } from '../suppressed.ts'
 import { type Derivation, type Derive, derivedTable } from './derived-table.ts'
 import { joinForeignKey } from './foreign-key-join.ts'
-import type { Graph, GraphNode } from './graph.ts'
+import type { Graph, GraphNode, WindowTiming } from './graph.ts'
 import { KGroupedTable } from './grouped-table.ts'
 import { joinChanges, joinedView, mergeChanges, type RequiredSides } from './join-tables.ts'
 import type {
@@ -135,14 +135,16 @@ export class KTable<K, V> {
     const graph = this.#graph
     const name = suppressed.name ?? graph.name('KTABLE-SUPPRESS-')
     const store = graph.storeName('KTABLE-SUPPRESS-', suppressed.name && `${suppressed.name}-store`)
-    const isFinal = suppressed.waitMs === null
-    const supplier = suppress<K, V>(store, suppressed, suppressed.waitMs ?? graceOf(this.#node), isFinal)
+    const window = suppressed.waitMs === null ? timingOf(this.#node) : null
+    const waitMs = suppressed.waitMs ?? window!.graceMs
+    const supplier = suppress<K, V>(store, suppressed, waitMs, window)
     this.#step.sendOldValues(true)
     const node = graph.add({
       name,
       parents: [this.#node],
       write: (topology, parents) => {
         topology.addStep({ name, supplier, parents }).addStateStore(suppressBuffer(store, this.#serdes), name)
+        topology.outputDelays.set(name, waitMs + (window?.spanMs ?? 0))
       },
     })
     const view = (): never => {
@@ -293,9 +295,9 @@ export class KTable<K, V> {
 }
 
 /** Returns the grace of the windows before this operation. */
-function graceOf(node: GraphNode): number {
-  if (node.graceMs !== undefined) return node.graceMs
+function timingOf(node: GraphNode): WindowTiming {
+  if (node.timing !== undefined) return node.timing
   if (node.parents.length === 0)
     throw new StreamsError('INVALID_TOPOLOGY', '`untilWindowCloses` needs a table with windows: use `windowedBy`')
-  return Math.max(...node.parents.map(graceOf))
+  return node.parents.map(timingOf).reduce((one, other) => (other.graceMs > one.graceMs ? other : one))
 }

@@ -77,7 +77,7 @@ export class TimeWindowedKStream<K, V> {
       const { step, closing, ...spec } = timeWindowSpec<K, V, A>(this.#windows, store, { key, value }, specOptions)
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...spec, supplier }
-      return { ...spec, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }
+      return { ...spec, supplier: emitFinal(store, supplier, closing), emitsFinal: true }
     })
   }
 }

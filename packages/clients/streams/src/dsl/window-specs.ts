@@ -1,4 +1,5 @@
 // The components of windowed aggregations, shared by grouped and cogrouped streams.
+
 import { StreamsError } from '../errors.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import { type KeyValueSerdes, SessionWindowedSerde, WindowedSerde } from '../serdes.ts'
@@ -11,6 +12,7 @@ import { type Aggregation, aggregateWindows } from './aggregate.ts'
 import { aggregateSessions, type SessionAggregation } from './aggregate-sessions.ts'
 import { aggregateSliding } from './aggregate-sliding.ts'
 import type { WindowCloser } from './emit-final.ts'
+import type { WindowTiming } from './graph.ts'
 import { sessionView, type TableView, windowView } from './table-view.ts'
 
 /** `G` is the kind of aggregation. */
@@ -18,7 +20,7 @@ export interface WindowSpec<K, A, G> {
   readonly serdes: KeyValueSerdes<Windowed<K>, A>
   readonly store: StoreBuilder
   readonly view: TableView<Windowed<K>, A>
-  readonly graceMs: number
+  readonly timing: WindowTiming
   readonly step: (aggregation: G) => ProcessorSupplier
   readonly closing: WindowCloser
 }
@@ -64,7 +66,7 @@ export function timeWindowSpec<K, V, A>(
       caching: caching && !(byTime && isSliding),
     }),
     view: windowView(store),
-    graceMs,
+    timing: { graceMs, spanMs: sizeMs, isEndInclusive: isSliding },
     step: (aggregation) =>
       isSliding ? aggregateSliding(store, windows, aggregation) : aggregateWindows(store, windows, aggregation),
     closing: {
@@ -96,7 +98,7 @@ export function sessionWindowSpec<K, V, A>(
     serdes: { key: new SessionWindowedSerde(key), value },
     store: withCache(sessionStore(store, { key, value }, { retentionMs, byTime }), { caching: caching && !byTime }),
     view: sessionView(store),
-    graceMs: closesAfterMs,
+    timing: { graceMs: closesAfterMs, spanMs: 0, isEndInclusive: true },
     step: (aggregation) => aggregateSessions(store, windows, aggregation),
     closing: {
       graceMs: closesAfterMs,

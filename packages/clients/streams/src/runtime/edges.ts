@@ -1,4 +1,5 @@
 // The steps at the edges of a topology: sources turn bytes into values, and sinks turn values into bytes.
+
 import { partitionOfKey, type RecordHeaders, type SerdeContext } from '@ottla/client'
 import { type Awaitable, after } from '../dsl/stream-steps.ts'
 import { bothOf } from '../dsl/table-steps.ts'
@@ -6,6 +7,7 @@ import { StreamsError } from '../errors.ts'
 import type { InputRecord, Origin, OutputRecord, StreamRecord } from '../record.ts'
 import { encodeMaybeAsync, SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
 import type { SinkNode, SourceNode } from '../topology/topology.ts'
+import { PARTITION_TIME_HEADER, withTimeHeader } from '../watermarks/headers.ts'
 import { isPromise, markHandled } from './ordered-calls.ts'
 import type { PlaintextGuard } from './plaintext-guard.ts'
 import type { ProcessorContext, Step } from './processor.ts'
@@ -137,6 +139,8 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
         encryption.check({ topic, part: 'key' }, record.key)
         encryption.check({ topic, part: 'value' }, record.value)
         encryption.checkHeaders(topic, record.headers)
+        const headers = withTimeHeader(sent.headers, PARTITION_TIME_HEADER, record.origin.partitionTime)
+        if (headers !== sent.headers) sent = { ...sent, headers }
       }
       return toOutputRecords(sent, topic, ...both)
     })

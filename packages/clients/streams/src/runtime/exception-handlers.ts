@@ -1,7 +1,7 @@
 import { type OptionRules, option } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
 import { ProcessingError } from '../errors.ts'
-import type { Origin, OutputRecord } from '../record.ts'
+import type { Origin, OutputRecord, StreamRecord } from '../record.ts'
 import type { TopologyNode } from '../topology/topology.ts'
 
 /**
@@ -12,6 +12,8 @@ export type ExceptionHandler = 'fail' | 'continue' | ((error: ProcessingError) =
 
 /** Error handling policies. Each defaults to `fail`. */
 export interface ExceptionHandlers {
+  /** Called once for each record that has missed the grace period of a window or join. */
+  readonly onLateRecord?: ((record: StreamRecord, reason: string) => void) | undefined
   /** For input that cannot be deserialized. */
   readonly deserializationExceptionHandler?: ExceptionHandler | undefined
   /** For errors thrown by application code. */
@@ -41,6 +43,7 @@ export const HANDLER_OPTIONS: OptionRules<ExceptionHandlers> = {
   processingExceptionHandler: HANDLER,
   productionExceptionHandler: HANDLER,
   errorsDeadLetterQueueTopicName: option.string,
+  onLateRecord: option.function,
   allowPlaintext: option.arrayOf(option.string),
 }
 

@@ -11,6 +11,11 @@ export class OffsetMetadata {
     this.current.set(name, time)
   }
 
+  /** The times to commit with one input. A name that ends in `:TOPIC` belongs to that input alone. */
+  ofInput(topic: string): Map<string, number> {
+    return new Map([...this.current].filter(([name]) => !name.includes(':') || name.endsWith(`:${topic}`)))
+  }
+
   /** Calls the function whenever the current times are committed. */
   onCommit(listener: () => void): void {
     this.#listeners.push(listener)

@@ -2,6 +2,7 @@ import type { Clock } from '@ottla/base'
 import type { StreamRecord } from '../record.ts'
 import type { StateStore } from '../state/store.ts'
 import type { CodecOf } from '../state/store-codec.ts'
+import type { Watermark } from '../watermarks/watermark.ts'
 import type { OffsetMetadata } from './offset-metadata.ts'
 import type { Cancellable } from './punctuations.ts'
 
@@ -47,6 +48,10 @@ export interface ProcessorContext {
   /** The task takes no more input while `limit()` records wait for async functions. */
   readonly limitPending: (limit: () => number) => void
   readonly offsetMetadata: OffsetMetadata
+  /** Undefined if the application does not use watermarks. */
+  readonly watermarkOf: (store: string) => Watermark | undefined
+  /** Like `drop`, for a record that has missed its grace period. */
+  readonly dropLate: (record: StreamRecord, reason: string) => void
   /** Counts and logs a record that this step cannot use. */
   readonly drop: (record: StreamRecord, reason: string) => void
 }

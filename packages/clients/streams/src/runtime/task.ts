@@ -17,6 +17,8 @@ import { Codecs } from '../state/store-codec.ts'
 import { MeasuredTable, MemoryTable } from '../state/table.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
+import { EVENT_TIME_HEADER, withTimeHeader } from '../watermarks/headers.ts'
+import { TaskWatermarks, type WatermarkSettings } from '../watermarks/task-watermarks.ts'
 import { originOf, reader, sinkStep, sourceStep, type TopicContext } from './edges.ts'
 import { canContinue, deadLetter, type ExceptionHandlers, withoutDetails } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
@@ -68,12 +70,16 @@ export interface TaskOptions {
   readonly wake?: () => void
   /** Omit to disable tracing. */
   readonly spans?: Spans
+  /** Omit to use stream time, as Java does. */
+  readonly watermarks?: WatermarkSettings | undefined
 }
 
 /** Counters across all tasks of an application. */
 export interface StreamsMetrics {
   /** The records that were skipped, for example because they came too late, or because a function failed. */
   droppedRecords: number
+  /** The records that have missed the grace period of at least one window or join. */
+  lateRecords: number
   /** The changelog records that were read to complete the state. */
   restoredRecords: number
 }
@@ -102,6 +108,7 @@ export class Task {
   readonly offsetMetadata: OffsetMetadata = new OffsetMetadata()
   /** The caller must prepare these codecs before the task starts. */
   readonly codecs: Codecs
+  readonly watermarks: TaskWatermarks | undefined
   readonly #options: TaskOptions
   readonly #guard: PlaintextGuard
   readonly #internalTopics: ReadonlySet<string>
@@ -117,6 +124,7 @@ export class Task {
   /** null until a record arrives while the application has OpenTelemetry. */
   #spans: TaskSpans | null = null
   #streamTime = -1
+  #lastLateRecord: StreamRecord | null = null
   #pendingCalls = 0
   #error: Error | null = null
   readonly #idleWaiters: (() => void)[] = []
@@ -132,6 +140,7 @@ export class Task {
     this.#internalTopics = new Set(
       Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name)),
     )
+    this.watermarks = options.watermarks && new TaskWatermarks(topology, options.watermarks, this.offsetMetadata)
     this.#counts = options.counts ?? new Map<string, StepCounts>()
     for (const node of options.nodes)
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
@@ -223,6 +232,18 @@ export class Task {
     }
   }
 
+  /** Emits the results that the watermarks have made final, and awaits `pause` after each. Rejects like `drain`. */
+  async advanceWatermarks(pause: () => Awaitable<void>): Promise<void> {
+    await this.drain()
+    for (const results of this.watermarks!.advance()) {
+      for (const _ of results) {
+        if (this.isFull) await this.finishCalls()
+        await pause()
+      }
+      await this.drain()
+    }
+  }
+
   /** Flushes the caches as far as possible without blocking. */
   flushCaches(): void {
     if (this.#error !== null) throw this.#error
@@ -256,15 +277,25 @@ export class Task {
     const inMemory = (): MemoryTable => (onStateChange ? new MeasuredTable(onStateChange) : new MemoryTable())
     const table = openTable?.(name)
     if (table !== undefined) this.tables.set(name, table)
+    const builder = topology.storeOf(name)
+    const watermark = this.watermarks?.ofStore(name)
+    // Brokers expire and compact by record timestamp, which would delete the live state of a replay of old data.
+    const usesWallClock =
+      watermark !== undefined && (builder.isVersioned === true || 'retention.ms' in builder.topicConfigs)
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
       this.#guard.checkHeaders(topic, headers)
-      send({ topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined })
+      const change = { topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined }
+      if (usesWallClock)
+        send({ ...change, timestamp: undefined, headers: withTimeHeader(headers, EVENT_TIME_HEADER, change.timestamp) })
+      else send(change)
     }
-    const builder = topology.storeOf(name)
     const isCached = builder.isCached === true && budget !== undefined && budget.maxBytes > 0
     const cache = isCached ? new StoreCache(budget, log, () => this.isFull) : undefined
     if (cache !== undefined) this.#caches.push(cache)
-    this.stores.set(name, builder.create(this.codecs.of(topic, this.#guard), log, table ?? inMemory(), cache))
+    this.stores.set(
+      name,
+      builder.create(this.codecs.of(topic, this.#guard), log, table ?? inMemory(), cache, watermark),
+    )
   }
 
   #addStep(node: TopologyNode): void {
@@ -321,11 +352,13 @@ export class Task {
     const next = children.map(({ name }) => this.#steps.get(name)!)
     const calls = new OrderedCalls(this.#ownerOf(node))
     this.#calls.set(node.name, calls)
+    const forward: ProcessorContext['forward'] = (record, to) => {
+      if (to !== undefined) this.#steps.get(to)!(record)
+      else for (const step of next) step(record)
+    }
+    const observe = this.watermarks?.observerFor(node)
     return {
-      forward: (record, to) => {
-        if (to !== undefined) this.#steps.get(to)!(record)
-        else for (const step of next) step(record)
-      },
+      forward: observe ? (record, to) => forward(observe(record), to) : forward,
       call: (record, run, use) =>
         this.#spans === null
           ? calls.call(record, run, use)
@@ -346,6 +379,8 @@ export class Task {
       hasEnded: () => this.#error !== null || this.#options.hasMoved?.() === true,
       limitPending: (limit) => void this.#pendingLimits.push(limit),
       drop: ({ origin }, reason) => this.#drop(node, origin, reason),
+      dropLate: (record, reason) => this.#dropLate(node, record, reason),
+      watermarkOf: (store) => this.watermarks?.ofStore(store),
     }
   }
 
@@ -400,6 +435,15 @@ export class Task {
     metrics.droppedRecords++
     this.#countsOf(node).dropped++
     logger.log('warn', 'a record was skipped', { reason, step: node.name, topic, partition, offset })
+  }
+
+  #dropLate(node: TopologyNode, record: StreamRecord, reason: string): void {
+    this.#drop(node, record.origin, reason)
+    // A record can miss several overlapping windows.
+    if (record === this.#lastLateRecord) return
+    this.#lastLateRecord = record
+    this.#options.metrics.lateRecords++
+    this.#options.handlers.onLateRecord?.(record, reason)
   }
 
   #withErrorHandler<R>(

@@ -3,7 +3,7 @@ import { type KeyValueSerdes, readLong } from '../serdes.ts'
 import type { Changelog, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { PersistentNumber, type Table } from './table.ts'
-import { DAY_MS, layoutOf, TimedTable } from './timed-table.ts'
+import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.ts'
 import { WINDOW_SUFFIX_BYTES, windowKey } from './window-store.ts'
 
 /** The records of one side of a join, until no record of the other side can match them. */
@@ -14,9 +14,9 @@ export class JoinStore<K, V> implements StateStore {
   /** Each record has a sequence number, because records can have the same key and time. */
   readonly #sequence: PersistentNumber
 
-  constructor(serdes: KeyValueSerdes<K, V>, retentionMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
+  constructor(serdes: KeyValueSerdes<K, V>, options: TimedOptions, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#codec = codecOf(serdes)
-    this.#rows = new TimedTable(table, { retentionMs })
+    this.#rows = new TimedTable(table, options)
     this.#sequence = new PersistentNumber(table, 'number', 0)
     this.#log = log
   }
@@ -56,6 +56,7 @@ export function joinStore<K, V>(
     name,
     layout: layoutOf('join', { retentionMs }),
     topicConfigs: { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs + DAY_MS) },
-    create: (codecOf, log, table) => new JoinStore(serdes, retentionMs, codecOf, log, table),
+    create: (codecOf, log, table, _cache, watermark) =>
+      new JoinStore(serdes, { retentionMs, watermark }, codecOf, log, table),
   }
 }

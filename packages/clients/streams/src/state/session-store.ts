@@ -4,7 +4,7 @@ import type { Window, Windowed } from '../windows.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import type { Table } from './table.ts'
+import { PersistentNumber, type Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, type TimedRow, TimedTable } from './timed-table.ts'
 
 export interface Session<V> {
@@ -22,6 +22,8 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
   readonly rows: TimedTable
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
+  /** Bounds the search for sessions, which can lie far ahead of a record from a slow partition. */
+  readonly #longestSessionMs: PersistentNumber
 
   constructor(
     serdes: KeyValueSerdes<K, V>,
@@ -35,6 +37,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
     this.#codec = codecOf(serdes)
     this.rows = new TimedTable(table, options)
     this.#log = log
+    this.#longestSessionMs = new PersistentNumber(table, 'longest', 0)
   }
 
   /**
@@ -42,7 +45,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
    * their ends.
    */
   findSessions(key: K, earliestEnd: number, latestStart: number): Session<V>[] {
-    const rows = this.rows.ofKey(this.#codec.idOf(key), earliestEnd, Number.POSITIVE_INFINITY)
+    const rows = this.rows.ofKey(this.#codec.idOf(key), earliestEnd, latestStart + this.#longestSessionMs.value)
     return rows.filter(({ extra }) => extra <= latestStart).map((row) => this.#read(row))
   }
 
@@ -101,7 +104,10 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
   restore({ key, value }: Pick<RawRecord, 'key' | 'value'>): void {
     if (key === null) return
     const split = key.length - KEY_SUFFIX_BYTES
-    this.rows.set(key.toString('latin1', 0, split), readLong(key, split), readLong(key, split + 8), value, 0)
+    const end = readLong(key, split)
+    const start = readLong(key, split + 8)
+    this.#longestSessionMs.value = Math.max(this.#longestSessionMs.value, end - start)
+    this.rows.set(key.toString('latin1', 0, split), end, start, value, 0)
   }
 
   #read({ time, extra, value }: TimedRow): Session<V> {
@@ -118,8 +124,9 @@ export function sessionStore<K, V>(
     name,
     serdes: serdes as unknown as KeyValueSerdes<unknown, unknown>,
     hasWindows: true,
-    layout: layoutOf('sessions', options),
+    layout: layoutOf('sessions v2', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': String(options.retentionMs + DAY_MS) },
-    create: (codecOf, log, table, cache) => new SessionStore(serdes, options, codecOf, log, table, cache),
+    create: (codecOf, log, table, cache, watermark) =>
+      new SessionStore(serdes, { ...options, watermark }, codecOf, log, table, cache),
   }
 }

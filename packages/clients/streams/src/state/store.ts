@@ -1,6 +1,7 @@
 import type { RecordHeaders } from '@ottla/client'
 import type { RawRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
+import type { Watermark } from '../watermarks/watermark.ts'
 import type { Window } from '../windows.ts'
 import type { StoreCache } from './record-cache.ts'
 import type { CodecOf } from './store-codec.ts'
@@ -45,10 +46,12 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly restoreOnlyWrites?: boolean
   /** @internal True if the changes of the store wait in the record cache. */
   readonly isCached?: boolean
+  /** @internal */
+  readonly isVersioned?: boolean
   /** @internal The configuration of the changelog topic. */
   readonly topicConfigs: Readonly<Record<string, string>>
   /** @internal `table` keeps the state, in memory or on disk. */
-  create(codecOf: CodecOf, log: Changelog, table: Table, cache?: StoreCache): S
+  create(codecOf: CodecOf, log: Changelog, table: Table, cache?: StoreCache, watermark?: Watermark): S
 }
 
 /** A value with the time of the newest record that it contains. */

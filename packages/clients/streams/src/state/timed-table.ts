@@ -1,3 +1,4 @@
+import type { Watermark } from '../watermarks/watermark.ts'
 import type { Stored } from './store.ts'
 import {
   afterPrefix,
@@ -24,6 +25,8 @@ export interface TimedOptions {
   readonly retentionMs: number
   /** Maintains the time index that `between` requires, at the cost of a second row per entry. */
   readonly byTime?: boolean | undefined
+  /** Delays expiry until the slowest upstream partition has passed a row too. */
+  readonly watermark?: Watermark | undefined
 }
 
 /** Changelogs keep their records for one more day than their stores, as Java's do. */
@@ -51,13 +54,15 @@ export class TimedTable {
   readonly #retentionMs: number
   readonly #segmentMs: number
   readonly #byTime: boolean
+  readonly #watermark: Watermark | undefined
   readonly #streamTime: PersistentNumber
   /** The segments before this one are deleted. */
   #firstSegment = Number.NEGATIVE_INFINITY
   /** Caches the last id, because a write usually follows a read of the same row, and V8 hashes a string only once. */
   #lastId = { key: '', time: Number.NaN, extra: 0, id: '' }
 
-  constructor(table: Table, { retentionMs, byTime = false }: TimedOptions) {
+  constructor(table: Table, { retentionMs, byTime = false, watermark }: TimedOptions) {
+    this.#watermark = watermark
     this.#table = table
     this.#retentionMs = retentionMs
     this.#segmentMs = Math.max(retentionMs, MIN_SEGMENT_MS)
@@ -71,7 +76,13 @@ export class TimedTable {
   }
 
   isExpired(time: number): boolean {
-    return time <= this.#streamTime.value - this.#retentionMs
+    return time <= this.#expiredUpTo
+  }
+
+  get #expiredUpTo(): number {
+    const newest = this.#streamTime.value
+    // A record that has used up exactly its grace period still needs the row at the edge of the retention.
+    return (this.#watermark === undefined ? newest : Math.min(newest, this.#watermark.time) - 1) - this.#retentionMs
   }
 
   /** Also returns expired rows that are not yet deleted. */
@@ -81,7 +92,8 @@ export class TimedTable {
 
   /** `value` null deletes the row. */
   set(key: string, time: number, extra: number, value: Buffer | null, timestamp: number): void {
-    if (time > this.#streamTime.value) this.#advance(time)
+    if (time > this.#streamTime.value) this.#streamTime.value = time
+    this.#deleteExpiredSegments()
     const segment = this.#segmentOf(time)
     if (segment < this.#firstSegment) return
     this.#table.set(this.#idOf(key, time, extra), value, timestamp)
@@ -91,7 +103,7 @@ export class TimedTable {
 
   /** Returns a key's unexpired rows in an inclusive time range, sorted by `time` and `extra`. */
   ofKey(key: string, from: number, to: number): TimedRow[] {
-    const first = Math.max(from, this.#streamTime.value - this.#retentionMs + 1)
+    const first = Math.max(from, this.#expiredUpTo + 1)
     const last = Math.min(to, this.#streamTime.value)
     const rows: TimedRow[] = []
     const at = SEGMENT_PREFIX_LENGTH + SIZE_LENGTH + key.length
@@ -140,7 +152,7 @@ export class TimedTable {
       for (const { id, value, timestamp } of this.#table.range(prefix, afterPrefix(prefix))) {
         const at = id.length - 2 * TIME_LENGTH
         const time = readTime(id, at)
-        if (this.isExpired(time)) continue
+        if (time <= newest - this.#retentionMs) continue
         yield {
           key: id.slice(SEGMENT_PREFIX_LENGTH + SIZE_LENGTH, at),
           time,
@@ -152,9 +164,8 @@ export class TimedTable {
     }
   }
 
-  #advance(newest: number): void {
-    this.#streamTime.value = newest
-    const first = this.#segmentOf(Math.min(newest - this.#retentionMs, this.#keepFrom))
+  #deleteExpiredSegments(): void {
+    const first = this.#segmentOf(Math.min(this.#expiredUpTo, this.#keepFrom))
     if (first <= this.#firstSegment) return
     this.#firstSegment = first
     this.#table.deleteBefore(timeId(first))

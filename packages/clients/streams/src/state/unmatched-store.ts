@@ -75,15 +75,24 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   takeClosed(isLeft: boolean, now: number): Unmatched<K>[] {
     const ownWait = isLeft ? this.#waitMs.left : this.#waitMs.right
     if (this.#minTimestamp !== null && this.#minTimestamp + ownWait >= this.newestTime) return []
+    return [...this.#takeClosedBefore(Infinity, now)]
+  }
+
+  /** Like `takeClosed`, for an application with watermarks. */
+  takeClosedAt(watermark: number): Iterable<Unmatched<K>> {
+    this.newestTime = watermark
+    return this.#takeClosedBefore(watermark - Math.min(this.#waitMs.left, this.#waitMs.right), watermark)
+  }
+
+  *#takeClosedBefore(limit: number, now: number): Iterable<Unmatched<K>> {
     this.#minTimestamp = null
-    const taken: Unmatched<K>[] = []
     const open = { left: false, right: false }
     let firstKept: string | null = null
     for (const { id, value: values } of this.#table.range(this.#minId, KEY_UPPER_BOUND)) {
       const bytes = Buffer.from(id, 'latin1')
       const timestamp = readLong(bytes, 0)
       this.#minTimestamp = timestamp
-      if (open.left && open.right) break
+      if ((open.left && open.right) || timestamp >= limit) break
       const side = bytes[KEY_PREFIX_BYTES - 1] === 1 ? 'left' : 'right'
       if (timestamp + this.#waitMs[side] >= this.newestTime) {
         open[side] = true
@@ -93,13 +102,12 @@ export class UnmatchedStore<K, L, R> implements StateStore {
       const codec = side === 'left' ? this.#leftCodec : this.#rightCodec
       const key = codec.decodeKey(bytes.subarray(KEY_PREFIX_BYTES))
       for (const value of decodeList(values)) {
-        taken.push({ isLeft: side === 'left', key, value: codec.decodeValue(value.subarray(1)), timestamp })
+        yield { isLeft: side === 'left', key, value: codec.decodeValue(value.subarray(1)), timestamp }
       }
       this.#set(id, null, now)
       this.#minId = id
     }
     this.#minId = firstKept ?? this.#minId
-    return taken
   }
 
   serializedIn({ key, value }: RawRecord): Serialized {

@@ -1,5 +1,6 @@
 import { StreamsError } from '../errors.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
+import type { Watermark } from '../watermarks/watermark.ts'
 import { KeyValueStore, keyValueStore, type PutResult } from './key-value-store.ts'
 import { withCache } from './record-cache.ts'
 import type { Changelog, StoreBuilder, Stored } from './store.ts'
@@ -21,19 +22,33 @@ const DELETED = Buffer.of(0)
 const PRESENT = Buffer.of(1)
 
 /** A store with one row per key and timestamp. Timestamps are negated in keys, so the newest version sorts first. */
-class VersionedStore<K, V> extends KeyValueStore<K, V> {
+export class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
   readonly #streamTime: PersistentNumber
+  readonly #watermark: Watermark | undefined
 
-  constructor(serdes: KeyValueSerdes<K, V>, historyMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
+  constructor(
+    serdes: KeyValueSerdes<K, V>,
+    historyMs: number,
+    codecOf: CodecOf,
+    log: Changelog,
+    table: Table,
+    watermark: Watermark | undefined,
+  ) {
     super(serdes, codecOf, log, table)
     this.#historyMs = historyMs
     this.#streamTime = new PersistentNumber(table, 'newest', -1)
+    this.#watermark = watermark
+  }
+
+  /** Versions that were replaced before this time may have been deleted. */
+  get historyStart(): number {
+    return Math.min(this.#streamTime.value, this.#watermark?.time ?? Infinity) - this.#historyMs
   }
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
     // Beyond the history retention, only the latest value is reliable.
-    const hasHistory = asOf >= this.#streamTime.value - this.#historyMs
+    const hasHistory = asOf >= this.historyStart
     const [row] = this.#versions(sizedId(id), hasHistory ? asOf : Number.POSITIVE_INFINITY)
     return row === undefined || row.timestamp > asOf ? null : storedIn(row)
   }
@@ -50,13 +65,14 @@ class VersionedStore<K, V> extends KeyValueStore<K, V> {
   }
 
   protected override set(key: Buffer, value: Buffer | null, timestamp: number): PutResult {
-    if (timestamp < this.#streamTime.value - this.#historyMs) return 'refused'
+    // The watermark depends on timing, so it must not decide which rows a table contains.
+    if (this.#watermark === undefined && timestamp < this.historyStart) return 'refused'
     this.#streamTime.value = Math.max(this.#streamTime.value, timestamp)
     const prefix = sizedId(key.toString('latin1'))
     const [newest] = this.#versions(prefix, Number.POSITIVE_INFINITY)
     this.table.set(prefix + timeId(-timestamp), value === null ? DELETED : Buffer.concat([PRESENT, value]), timestamp)
     // Keep the newest of these versions, which is still valid at the start of the history retention.
-    const [, ...expired] = this.#versions(prefix, this.#streamTime.value - this.#historyMs)
+    const [, ...expired] = this.#versions(prefix, this.historyStart)
     for (const { id } of expired) this.table.set(id, null, 0)
     return newest !== undefined && newest.timestamp > timestamp ? 'older' : 'newest'
   }
@@ -84,9 +100,11 @@ export function tableStore<K, V>(
     throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
   return {
     ...plain,
+    isVersioned: true,
     restoreOnlyWrites: false,
     layout: `versions, ${historyMs} ms`,
     topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
-    create: (codecOf, log, table) => new VersionedStore(serdes, historyMs, codecOf, log, table),
+    create: (codecOf, log, table, _cache, watermark) =>
+      new VersionedStore(serdes, historyMs, codecOf, log, table, watermark),
   }
 }

@@ -152,6 +152,7 @@ export function windowStore<K, V>(
     hasWindows: true,
     layout: layoutOf('windows', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': retention },
-    create: (codecOf, log, table, cache) => new WindowStore(serdes, options, codecOf, log, table, cache),
+    create: (codecOf, log, table, cache, watermark) =>
+      new WindowStore(serdes, { ...options, watermark }, codecOf, log, table, cache),
   }
 }

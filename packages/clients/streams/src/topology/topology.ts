@@ -115,6 +115,12 @@ export class Topology {
    * @internal Processors that join records with the same key. All their inputs must have the same number of partitions.
    */
   readonly joins: Set<string> = new Set()
+  /** @internal Processors that look up a stream's records in a table. */
+  readonly tableJoins: Set<string> = new Set()
+  /** @internal For processors that buffer results: how far their timestamps can lag behind the watermark, in ms. */
+  readonly outputDelays: Map<string, number> = new Map()
+  /** @internal See `ProcessorOptions.hasEventTime`. */
+  readonly timestampAssigners: Map<string, (value: unknown) => boolean> = new Map()
 
   /** @internal */
   get hasPatterns(): boolean {

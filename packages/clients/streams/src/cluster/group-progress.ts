@@ -1,0 +1,122 @@
+import { sleep } from '@ottla/base'
+import { type Kafka, KafkaError, type PartitionOffset, type TopicPartition } from '@ottla/client'
+import { committedOffsets } from '@ottla/client/internal'
+import { combineWatermarks, type Lineage } from '../watermarks/lineage.ts'
+import { watermarkKey } from '../watermarks/task-watermarks.ts'
+import { decodeMetadata } from './offset-metadata.ts'
+
+const MIN_POLL_MS = 20
+const MAX_POLL_MS = 500
+
+export const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}/${partition}`
+
+/** The last commit of each partition. One without a commit has the offset 0 and the watermark -1. */
+export type Commits = (partition: TopicPartition) => { readonly offset: number; readonly watermark: number }
+
+/** The watermark of a repartition topic, once everything that was written before `commits` has been read from it. */
+export function upstreamWatermark(
+  lineage: Lineage,
+  topic: string,
+  partitions: readonly TopicPartition[],
+  commits: Commits,
+): number {
+  return combineWatermarks(lineage.ofTopic(topic), (upstream) =>
+    Math.min(...partitions.filter((one) => one.topic === upstream).map((one) => commits(one).watermark)),
+  )
+}
+
+/** Follows the progress of all members of an application through their committed offsets. */
+export class GroupProgress {
+  readonly lineage: Lineage
+  readonly #kafka: Kafka
+  readonly #applicationId: string
+
+  constructor(kafka: Kafka, applicationId: string, lineage: Lineage) {
+    this.#kafka = kafka
+    this.#applicationId = applicationId
+    this.lineage = lineage
+  }
+
+  async commits(signal: AbortSignal): Promise<Commits> {
+    const committed = await committedOffsets(this.#kafka.engine, this.#applicationId, { signal })
+    const byPartition = new Map(
+      committed.map((one) => {
+        const watermark = decodeMetadata([one]).get(watermarkKey(one.topic)) ?? -1
+        return [partitionKey(one), { offset: one.offset, watermark }]
+      }),
+    )
+    return (partition) => byPartition.get(partitionKey(partition)) ?? { offset: 0, watermark: -1 }
+  }
+
+  /**
+   * Resolves when the records that now exist in these topics and upstream of them are processed and committed. With
+   * `watermarks`, it also waits for the results that they close, which can take the idle timeout. Rejects on abort.
+   */
+  async untilProcessed(
+    topics: readonly string[],
+    signal: AbortSignal,
+    extent: 'records' | 'watermarks' = 'records',
+  ): Promise<void> {
+    const { lineage } = this
+    const path = lineage.withUpstream(topics)
+    const sources = path.filter((topic) => !lineage.isRepartitionTopic(topic))
+    const partitions = await this.#untilRead(sources, 'committed', signal)
+    if (extent === 'watermarks') await this.#until((commits) => this.#isLevel(partitions, commits), signal)
+    for (const topic of path.filter((one) => lineage.isRepartitionTopic(one))) {
+      // A commit returns before its markers are written, so the last stable offset could still exclude its records.
+      const ends = await this.#untilRead([topic], 'uncommitted', signal)
+      partitions.push(...ends)
+      if (extent === 'records') continue
+      const expected = upstreamWatermark(
+        lineage,
+        topic,
+        partitions,
+        await this.#poll(() => this.commits(signal), signal),
+      )
+      await this.#until((commits) => ends.every((end) => commits(end).watermark >= expected), signal)
+    }
+  }
+
+  /** True if idleness has brought all peers to the same time, or if it never will because records keep arriving. */
+  #isLevel(ends: readonly PartitionOffset[], commits: Commits): boolean {
+    if (ends.some((end) => commits(end).offset > end.offset)) return true
+    return [...new Set(ends.map(({ topic }) => topic))].every((topic) => {
+      const peers = this.lineage.peersOf(topic)
+      return new Set(ends.filter((end) => peers.includes(end.topic)).map((end) => commits(end).watermark)).size === 1
+    })
+  }
+
+  async #untilRead(
+    topics: readonly string[],
+    isolation: 'committed' | 'uncommitted',
+    signal: AbortSignal,
+  ): Promise<PartitionOffset[]> {
+    let targets: Map<string, number> | undefined
+    return await this.#poll(async () => {
+      const current = await this.#kafka.admin().offsets.list(topics, 'end', { isolation, signal })
+      const initial = (targets ??= new Map(current.map((end) => [partitionKey(end), end.offset])))
+      // A recreated or truncated topic may never reach its earlier end.
+      const ends = current.map((end) => ({ ...end, offset: Math.min(end.offset, initial.get(partitionKey(end)) ?? 0) }))
+      const commits = await this.commits(signal)
+      return ends.every((end) => commits(end).offset >= end.offset) ? ends : null
+    }, signal)
+  }
+
+  async #until(condition: (commits: Commits) => boolean, signal: AbortSignal): Promise<void> {
+    await this.#poll(async () => condition(await this.commits(signal)) || null, signal)
+  }
+
+  async #poll<T>(attempt: () => Promise<T | null>, signal: AbortSignal): Promise<T> {
+    for (let waitMs = MIN_POLL_MS; ; waitMs = Math.min(MAX_POLL_MS, waitMs + 10)) {
+      signal.throwIfAborted()
+      try {
+        const result = await attempt()
+        if (result !== null) return result
+      } catch (error) {
+        // The consumer uses the same group and topics, and reports persistent failures.
+        if (!(error instanceof KafkaError)) throw error
+      }
+      await sleep(this.#kafka.engine.world.clock, waitMs, signal)
+    }
+  }
+}

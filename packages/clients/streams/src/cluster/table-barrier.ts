@@ -1,0 +1,45 @@
+import { KeyedMutex } from '@ottla/base'
+import type { RecordBatch } from '@ottla/client'
+import type { GroupProgress } from './group-progress.ts'
+import type { RecordQueue } from './record-queue.ts'
+
+/**
+ * Holds back a stream's records until the versioned tables that they join contain every update that existed when the
+ * records were fetched. Unlike waiting for the table's watermark, this costs no timeout while the table is quiet.
+ */
+export class TableBarrier {
+  readonly #progress: GroupProgress
+  readonly #signal: AbortSignal
+  readonly #mutex = new KeyedMutex()
+  /** By stream topic, the wait that has not started yet. One in progress may be older than a new batch. */
+  readonly #queued = new Map<string, Promise<void>>()
+
+  constructor(progress: GroupProgress, signal: AbortSignal) {
+    this.#progress = progress
+    this.#signal = signal
+  }
+
+  /** Blocks `input` at once if necessary, and resolves when the whole batch may be processed. */
+  async admit(input: RecordQueue, { records, highWatermark }: RecordBatch): Promise<void> {
+    const tables = this.#progress.lineage.tablesOf(input.topic)
+    if (tables.length === 0) return
+    const nextOffset = records.at(-1)!.offset + 1
+    const logEnd = Math.max(nextOffset, highWatermark)
+    // This is the first batch, or the topic has been recreated.
+    if (input.offsetLimit > logEnd) input.offsetLimit = 0
+    if (nextOffset <= input.offsetLimit) return
+    await this.#untilLoaded(input.topic, tables)
+    input.offsetLimit = logEnd
+  }
+
+  #untilLoaded(stream: string, tables: readonly string[]): Promise<void> {
+    const loaded =
+      this.#queued.get(stream) ??
+      this.#mutex.runExclusive(stream, () => {
+        this.#queued.delete(stream)
+        return this.#progress.untilProcessed(tables, this.#signal)
+      })
+    this.#queued.set(stream, loaded)
+    return loaded
+  }
+}

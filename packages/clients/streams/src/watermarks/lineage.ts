@@ -1,0 +1,108 @@
+import { topicName } from '../runtime/topic-names.ts'
+import type { Topology } from '../topology/topology.ts'
+
+/** Input topics, each with the event time by which the steps in between can delay its records, in ms. */
+export type Inputs = ReadonlyMap<string, number>
+
+/** The watermark behind `inputs`, or -1 if there are none. */
+export function combineWatermarks(inputs: Inputs, watermarkOf: (topic: string) => number): number {
+  if (inputs.size === 0) return -1
+  return Math.max(-1, Math.min(...Array.from(inputs, ([topic, delayMs]) => watermarkOf(topic) - delayMs)))
+}
+
+function mergeInputs(into: Map<string, number>, from: Inputs, extraDelayMs = 0): Map<string, number> {
+  for (const [topic, delayMs] of from) into.set(topic, Math.max(into.get(topic) ?? 0, delayMs + extraDelayMs))
+  return into
+}
+
+/**
+ * Which topics feed each step, store and repartition topic, by their names in the cluster. This follows single steps,
+ * because the sub-topologies of a foreign-key join form a cycle, but its steps do not.
+ */
+export class Lineage {
+  /** All topics that tasks read, each after the topics that feed it. */
+  readonly topics: readonly string[]
+  readonly #nodeInputs = new Map<string, Inputs>()
+  readonly #storeInputs = new Map<string, Inputs>()
+  readonly #topicInputs = new Map<string, Inputs>()
+  readonly #tables = new Map<string, readonly string[]>()
+
+  constructor(topology: Topology, applicationId: string) {
+    const nameOf = (topic: string): string => topicName(applicationId, topology, topic)
+    for (const node of topology.subTopologies().flatMap(({ nodes }) => nodes)) {
+      const inputs = new Map(node.type === 'source' ? node.topics.map((topic) => [nameOf(topic), 0]) : [])
+      for (const parent of node.parents) mergeInputs(inputs, this.ofNode(parent), topology.outputDelays.get(parent))
+      this.#nodeInputs.set(node.name, inputs)
+      if (node.type === 'processor')
+        for (const store of node.stores) this.#storeInputs.set(store, mergeInputs(new Map(inputs), this.ofStore(store)))
+      if (node.type === 'sink' && typeof node.topic === 'string' && topology.internalTopics.has(node.topic))
+        this.#topicInputs.set(nameOf(node.topic), mergeInputs(new Map(inputs), this.ofTopic(nameOf(node.topic))))
+    }
+    this.topics = this.withUpstream([...this.#nodeInputs.values()].flatMap((inputs) => [...inputs.keys()]))
+    this.#findTables(topology)
+  }
+
+  ofNode(name: string): Inputs {
+    return this.#nodeInputs.get(name) ?? new Map()
+  }
+
+  ofStore(name: string): Inputs {
+    return this.#storeInputs.get(name) ?? new Map()
+  }
+
+  /** Empty unless the topic is a repartition topic. */
+  ofTopic(topic: string): Inputs {
+    return this.#topicInputs.get(topic) ?? new Map()
+  }
+
+  isRepartitionTopic(topic: string): boolean {
+    return this.#topicInputs.has(topic)
+  }
+
+  /** These topics and all that feed them, in the order in which records pass through them. */
+  withUpstream(topics: Iterable<string>): string[] {
+    const sorted = new Set<string>()
+    const visit = (topic: string): void => {
+      if (sorted.has(topic)) return
+      for (const upstream of this.ofTopic(topic).keys()) visit(upstream)
+      sorted.add(topic)
+    }
+    for (const topic of topics) visit(topic)
+    return [...sorted]
+  }
+
+  /**
+   * The source topics whose records meet those of `topic` in some step, including itself. A table that a stream only
+   * looks up is not its peer, because the two may use unrelated clocks.
+   */
+  peersOf(topic: string): string[] {
+    const groups = Array.from(this.#nodeInputs.values(), (inputs) => this.withUpstream(inputs.keys()))
+    const peers = new Set(groups.filter((group) => group.includes(topic)).flat())
+    return [...peers].filter((peer) => !this.isRepartitionTopic(peer))
+  }
+
+  /** The topics that fill the versioned tables which the records of `topic` look up. */
+  tablesOf(topic: string): readonly string[] {
+    return this.#tables.get(topic) ?? []
+  }
+
+  #findTables({ nodes, stores, tableJoins }: Topology): void {
+    const processors = [...nodes.values()].filter((node) => node.type === 'processor')
+    for (const join of processors.filter(({ name }) => tableJoins.has(name))) {
+      const versioned = [...join.stores].filter((store) => stores.get(store)?.isVersioned === true)
+      // The step that fills a store precedes all steps that read it.
+      const writers = versioned.map((store) => processors.find((node) => node.stores.has(store))!)
+      const tables = writers.flatMap(({ name }) => [...this.ofNode(name).keys()])
+      for (const stream of this.ofNode(join.name).keys()) {
+        // A stream that waited for a table built from its own records would wait forever.
+        const independent = tables.filter((table) => !this.#waitsFor(table, stream))
+        this.#tables.set(stream, [...this.tablesOf(stream), ...independent])
+      }
+    }
+  }
+
+  #waitsFor(topic: string, other: string): boolean {
+    const prerequisites = [...this.ofTopic(topic).keys(), ...this.tablesOf(topic)]
+    return topic === other || prerequisites.some((prerequisite) => this.#waitsFor(prerequisite, other))
+  }
+}

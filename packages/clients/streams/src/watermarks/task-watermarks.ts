@@ -1,0 +1,105 @@
+import type { StreamRecord } from '../record.ts'
+import type { OffsetMetadata } from '../runtime/offset-metadata.ts'
+import type { Topology, TopologyNode } from '../topology/topology.ts'
+import { PARTITION_TIME_HEADER, readTimeHeader, withTimeHeader } from './headers.ts'
+import { combineWatermarks, type Lineage } from './lineage.ts'
+import { Watermark } from './watermark.ts'
+
+/** The name of an input's watermark in the task's offset metadata. */
+export const watermarkKey = (topic: string): string => `watermark:${topic}`
+
+export interface WatermarkSettings {
+  readonly lineage: Lineage
+  /** True if the owner tracks the source partitions, and passes their times as a repartition topic does. */
+  readonly isManual?: boolean
+}
+
+/** The watermarks of one task's inputs and stores. They are committed with its offsets. */
+export class TaskWatermarks {
+  /** The inputs for which all upstream partitions are idle. */
+  readonly idleTopics: Set<string> = new Set()
+  readonly #topology: Topology
+  readonly #settings: WatermarkSettings
+  readonly #metadata: OffsetMetadata
+  /** In topological order. */
+  readonly #stores = new Map<string, Watermark>()
+  /** By source topic, the metadata names of its partition times. In a self-join, each side has its own. */
+  readonly #partitionTimeKeys = new Map<string, string[]>()
+  #isActive = false
+
+  constructor(topology: Topology, settings: WatermarkSettings, metadata: OffsetMetadata) {
+    this.#topology = topology
+    this.#settings = settings
+    this.#metadata = metadata
+    // A restoring task or a standby follows the commits of others, who have emitted the results.
+    metadata.onCommit(() => {
+      if (!this.#isActive) for (const [name, watermark] of this.#stores) watermark.time = this.#timeOfStore(name)
+    })
+  }
+
+  ofStore(name: string): Watermark {
+    if (!this.#stores.has(name)) this.#stores.set(name, new Watermark())
+    return this.#stores.get(name)!
+  }
+
+  ofTopic(topic: string): number {
+    return this.#metadata.get(watermarkKey(topic)) ?? -1
+  }
+
+  /** Takes effect with the next `advance`. */
+  raise(topic: string, time: number): void {
+    if (time > this.ofTopic(topic)) this.#metadata.set(watermarkKey(topic), time)
+  }
+
+  /** Yields the work of each store in turn. All earlier records must have reached a store before its work starts. */
+  *advance(): Iterable<Iterable<void>> {
+    this.#isActive = true
+    for (const [topic, keys] of this.#partitionTimeKeys)
+      this.raise(topic, Math.min(...keys.map((key) => this.#metadata.get(key) ?? -1)))
+    for (const [name, watermark] of this.#stores) yield watermark.advance(this.#timeOfStore(name))
+  }
+
+  /** Returns a function that sets `Origin.partitionTime` for the output of a step, or null if the step leaves it. */
+  observerFor(node: TopologyNode): ((record: StreamRecord) => StreamRecord) | null {
+    const { lineage, isManual = false } = this.#settings
+    const { nodes, timestampAssigners } = this.#topology
+    const topics = [...lineage.ofNode(node.name).keys()]
+    if (isManual || topics.some((topic) => lineage.isRepartitionTopic(topic)))
+      return node.type === 'source' ? restorePartitionTime : null
+    const hasEventTime = timestampAssigners.get(node.name)
+    if (hasEventTime !== undefined) return this.#trackPartitionTime(node.name, topics, hasEventTime)
+    const isAssignedLater = [...timestampAssigners.keys()].some((name) => nodes.get(name)!.parents.includes(node.name))
+    return node.type === 'source' && !isAssignedLater ? this.#trackPartitionTime('', topics, () => true) : null
+  }
+
+  #trackPartitionTime(
+    assigner: string,
+    topics: readonly string[],
+    hasEventTime: (value: unknown) => boolean,
+  ): (record: StreamRecord) => StreamRecord {
+    const keys = new Map(topics.map((topic) => [topic, `time:${assigner}:${topic}`]))
+    for (const [topic, key] of keys)
+      this.#partitionTimeKeys.set(topic, [...(this.#partitionTimeKeys.get(topic) ?? []), key])
+    return (record) => {
+      const key = keys.get(record.origin.topic)!
+      const partitionTime = this.#metadata.get(key) ?? -1
+      if (record.timestamp < partitionTime) return { ...record, origin: { ...record.origin, partitionTime } }
+      if (hasEventTime(record.value)) this.#metadata.set(key, record.timestamp)
+      return record
+    }
+  }
+
+  #timeOfStore(name: string): number {
+    const inputs = new Map(this.#settings.lineage.ofStore(name))
+    // Otherwise a table would accumulate versions for as long as the stream that reads it is silent.
+    if (this.#topology.storeOf(name).isVersioned === true) for (const topic of this.idleTopics) inputs.delete(topic)
+    return combineWatermarks(inputs, (topic) => this.ofTopic(topic))
+  }
+}
+
+function restorePartitionTime(record: StreamRecord): StreamRecord {
+  const partitionTime = readTimeHeader(record.headers, PARTITION_TIME_HEADER)
+  if (partitionTime === undefined) return record
+  const headers = withTimeHeader(record.headers, PARTITION_TIME_HEADER, undefined)
+  return { ...record, headers, origin: { ...record.origin, partitionTime } }
+}
