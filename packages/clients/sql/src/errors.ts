@@ -29,3 +29,6 @@ export function withSourceLocation<T>(query: string, work: () => T): T {
 
 /** A record does not match its source's declaration. As in ksqlDB, queries skip and report such records. */
 export class BadRecord extends SqlError {}
+
+/** Receives non-fatal errors. `loss` is set if a record or row is missing from the result. */
+export type ProblemListener = (message: string, loss?: 'late' | 'skipped') => void

@@ -21,6 +21,7 @@ export interface PersistentQuery {
   /** The settings in effect when the query was created. Undefined selects the default. */
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
+  readonly idleTimeoutMs?: number | undefined
 }
 
 /** A catalog change, as plain JSON that includes everything inferred from the registry or from records. */

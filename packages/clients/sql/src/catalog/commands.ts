@@ -187,7 +187,7 @@ async function buildQuery(
   environment: Environment,
 ): Promise<PersistentQuery> {
   const { statement, sources, sink } = parts
-  const { commitIntervalMs, cacheBytes } = environment
+  const { commitIntervalMs, cacheBytes, idleTimeoutMs } = environment
   await refuseControlTopic(sink.topic, environment)
   if (sources.some(({ topic }) => topic === sink.topic))
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
@@ -200,6 +200,7 @@ async function buildQuery(
     unmask: environment.unmask === true,
     ...(commitIntervalMs !== undefined && { commitIntervalMs }),
     ...(cacheBytes !== undefined && { cacheBytes }),
+    ...(idleTimeoutMs !== undefined && { idleTimeoutMs }),
   }
 }
 

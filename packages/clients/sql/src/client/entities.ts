@@ -30,6 +30,11 @@ export interface QueryInfo {
   readonly error: string | null
   /** Ottla: the last skipped records and failed expressions. */
   readonly problems: readonly string[]
+  /** Ottla: the records that the responding server has dropped since it started. null without READ for the sources. */
+  readonly lateRecords: number | null
+  readonly skippedRecords: number | null
+  /** Ottla: the unprocessed records in source and repartition topics. Only `show queries` sets it. */
+  readonly lag: number | null
 }
 
 export interface SourceInfo {

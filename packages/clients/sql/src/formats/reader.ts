@@ -2,7 +2,7 @@
 import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
 import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
-import { BadRecord, SqlError } from '../errors.ts'
+import { BadRecord, type ProblemListener, SqlError } from '../errors.ts'
 import { timeOf } from '../functions/time.ts'
 import { parseWithPattern } from '../functions/time-patterns.ts'
 import type { Value } from '../language/syntax.ts'
@@ -21,7 +21,7 @@ export async function readRow(
   source: Source,
   record: RawRecord,
   reader: RecordReader,
-  onProblem: (message: string) => void,
+  onProblem: ProblemListener,
 ): Promise<Row | null> {
   const { topic, key, timestamp, partition, offset, headers } = record
   try {
@@ -39,7 +39,7 @@ export async function readRow(
     if (!(error instanceof SqlError)) throw error
     const message = `${topic}, partition ${partition}, offset ${offset}: ${error.message}`
     if (!(error instanceof BadRecord && isTyped(source))) throw new SqlError(message)
-    onProblem(`skipped a record of ${message}`)
+    onProblem(`skipped a record of ${message}`, 'skipped')
     return null
   }
 }

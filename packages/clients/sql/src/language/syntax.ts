@@ -101,6 +101,8 @@ export interface WindowClause {
   readonly sizeMs: number
   readonly advanceMs: number
   readonly graceMs: number
+  /** False if `graceMs` is the default. */
+  readonly hasGrace: boolean
   /** How long a window remains available to pull queries. */
   readonly retentionMs: number | null
 }

@@ -28,7 +28,8 @@ export function window(cursor: Cursor): WindowClause {
     advanceMs = duration(cursor, EXAMPLE)
   }
   if (cursor.accept(',', 'retention')) retentionMs = duration(cursor, 'window tumbling (1 hour, retention 7 days)')
-  if (cursor.accept(',')) {
+  const hasGrace = cursor.accept(',')
+  if (hasGrace) {
     cursor.expect('grace', 'window tumbling (1 minute, grace 10 seconds)')
     cursor.accept('period')
     graceMs = duration(cursor, 'window tumbling (1 minute, grace 10 seconds)')
@@ -40,5 +41,5 @@ export function window(cursor: Cursor): WindowClause {
     const advice = 'Without "grace period", that is a day'
     throw new SqlError(`the retention must be at least the size of the window plus its grace. ${advice}`, at)
   }
-  return { type, sizeMs, advanceMs, graceMs, retentionMs }
+  return { type, sizeMs, advanceMs, graceMs, hasGrace, retentionMs }
 }

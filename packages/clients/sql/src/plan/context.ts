@@ -1,5 +1,5 @@
 import type { KStream, StreamsBuilder } from '@ottla/streams'
-import { SqlError } from '../errors.ts'
+import { type ProblemListener, SqlError } from '../errors.ts'
 import { jsonText, valueOf } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
 import { chargeFor, hasBudget, MAX_STEPS, spend, WorkLimitError, withStepLimit } from '../functions/work.ts'
@@ -16,12 +16,16 @@ export const RESULTS_STORE = 'results'
 
 /** State shared by all planning steps. */
 export interface Context {
+  /** True for a `select` without `emit`, whose joins behave as in a batch database. */
+  readonly isBatch?: boolean
+  /** See `PlanOptions`. */
+  readonly firstVersionTime?: ((at: number) => number | Promise<number>) | undefined
   readonly builder: StreamsBuilder
   readonly scope: Scope
   readonly resolver: Resolver<Rows>
   /** Reads the source at index `at`. */
   readonly read: (at: number) => KStream<string, Row>
-  readonly onProblem: (message: string) => void
+  readonly onProblem: ProblemListener
   readonly onSteps?: ((steps: number) => void) | undefined
 }
 
@@ -61,7 +65,7 @@ export function withRowBudget<T>({ scope, onProblem, onSteps }: Context, work: (
     return withStepLimit(work, steps, onSteps)
   } catch (error) {
     if (!scope.isTyped || !(error instanceof WorkLimitError)) throw error
-    onProblem(`skipped a row: ${error.message}`)
+    onProblem(`skipped a row: ${error.message}`, 'skipped')
     return skipped
   }
 }

@@ -91,7 +91,7 @@ export function planAggregation(
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
   if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE }))
   const merge: Aggregators['merge'] = (_key, one, other) => grouping.merge(one, other)
-  const states = aggregateWindows(groups, window, { initial, add: change('add'), merge })
+  const states = aggregateWindows(groups, window, emit, { initial, add: change('add'), merge })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
@@ -128,10 +128,14 @@ interface Aggregators {
 
 function aggregateWindows(
   groups: KGroupedStream<string, Contribution>,
-  { type, sizeMs, advanceMs, graceMs, retentionMs }: WindowClause,
+  window: WindowClause,
+  emit: Select['emit'],
   { initial, add, merge }: Aggregators,
 ): KTable<Windowed<string>, GroupState> {
-  const options = { store: RESULTS_STORE, retentionMs: retentionMs ?? sizeMs + graceMs }
+  const { type, sizeMs, advanceMs, retentionMs } = window
+  // As in ksqlDB, `emit final` has no default grace period, because each result would wait for a day.
+  const graceMs = emit === 'final' && !window.hasGrace ? 0 : window.graceMs
+  const options = { store: RESULTS_STORE, retentionMs: retentionMs ?? sizeMs + window.graceMs }
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)
     : groups.windowedBy(new TimeWindows({ sizeMs, advanceMs, graceMs })).aggregate(initial, add, options)

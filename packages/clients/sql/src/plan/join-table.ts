@@ -6,11 +6,26 @@ import type { Row } from './row.ts'
 
 type KeyOf = (row: Row) => string
 
+/** How far a stream may be out of order and still find replaced versions. Every update in this period takes space. */
+const HISTORY_RETENTION_MS = 3_600_000
+
+function storeOptions(
+  name: string,
+  isVersioned: boolean,
+): { store: string } | { store: string; historyRetentionMs: number } {
+  return { store: `${name}-table`, ...(isVersioned && { historyRetentionMs: HISTORY_RETENTION_MS }) }
+}
+
 /** A tombstone has no columns, so it deletes a row only if the join is on the key. */
-export function newestRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+export function newestRows(
+  rows: KStream<string, Row>,
+  keyOf: KeyOf,
+  name: string,
+  isVersioned = false,
+): KTable<string, Row> {
   return rows
     .map((_key, row): [string, Row] => [keyOf(row), (row.value === null ? null : row) as Row], { name: `${name}-key` })
-    .toTable({ name: `${name}-table`, store: `${name}-table` })
+    .toTable({ name: `${name}-table`, ...storeOptions(name, isVersioned) })
 }
 
 /** A row added to those with a given join key, or null if it was removed. */
@@ -20,7 +35,12 @@ type Change = readonly [id: string, row: Row | null]
  * For `join table`: a row matches until a record with its key replaces or deletes it. Both sides pass through exactly
  * one repartition topic, because a second would delay the rows by a commit.
  */
-export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+export function currentRows(
+  rows: KStream<string, Row>,
+  keyOf: KeyOf,
+  name: string,
+  isVersioned = false,
+): KTable<string, Row> {
   const store = keyValueStore(`${name}-keys`, { key: string(), value: string() })
   const changes: Processor<string, Row, string, Change> = (context) => {
     const keys = context.getStateStore(store)
@@ -43,6 +63,6 @@ export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: stri
   return rows
     .process(changes, { name: `${name}-changes`, stores: [store], key: string(), value: typedJson as Serde<Change> })
     .groupByKey({ name: `${name}-key` })
-    .aggregate((): Change[] => [], applyChange, { store: `${name}-table` })
+    .aggregate((): Change[] => [], applyChange, storeOptions(name, isVersioned))
     .mapValues((all) => (all.at(-1)?.[1] ?? null) as Row, { name: `${name}-newest` })
 }

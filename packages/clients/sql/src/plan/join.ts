@@ -43,7 +43,7 @@ export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'):
 
 /** Joins the source at index `at` to the relation. */
 export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: number, context: Context): KeyedRelation {
-  const { scope, read } = context
+  const { scope, read, firstVersionTime } = context
   const source = scope.sources[at]!
   const name = `join-${at}`
   const refuse = (problem: string): never => {
@@ -86,25 +86,31 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
     const options = { name, store: name }
     const stream =
       join.type === 'right'
-        ? right.leftJoin(left, swappedJoiner, joinWindows(afterMs, beforeMs, graceMs), options)
-        : left[method as 'outerJoin'](right, joiner, joinWindows(beforeMs, afterMs, graceMs), options)
+        ? right.leftJoin(left, swappedJoiner, joinWindows(afterMs, beforeMs, graceMs, context), options)
+        : left[method as 'outerJoin'](right, joiner, joinWindows(beforeMs, afterMs, graceMs, context), options)
     return { relation: { stream }, keys: [key] }
   }
   if (source.kind === 'stream' && isTyped(source))
     refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
   if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
-  const table = (source.kind === 'table' && !isOnKey ? currentRows : newestRows)(read(at), rightKey, name)
-  return {
-    relation: {
-      stream: left[method as 'leftJoin'](table, joiner, { name }),
-    },
-    keys: [key],
-  }
+  const toTable = source.kind === 'table' && !isOnKey ? currentRows : newestRows
+  const table = toTable(read(at), rightKey, name, firstVersionTime !== undefined)
+  const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, at, context))
+  return { relation: { stream }, keys: [key] }
 }
 
-function joinWindows(beforeMs: number, afterMs: number, graceMs: number | null): JoinWindows {
+function lookupOptions(name: string, at: number, { firstVersionTime }: Context) {
+  return { name, firstVersionTime: firstVersionTime && (() => firstVersionTime(at)) }
+}
+
+function joinWindows(
+  beforeMs: number,
+  afterMs: number,
+  graceMs: number | null,
+  { isBatch = false }: Context,
+): JoinWindows {
   const windows = new JoinWindows({ beforeMs, afterMs, graceMs: graceMs ?? Math.max(0, DAY_MS - beforeMs - afterMs) })
-  return Object.assign(windows, { isEager: graceMs === null })
+  return Object.assign(windows, { isEager: graceMs === null && !isBatch })
 }
 
 interface Side {

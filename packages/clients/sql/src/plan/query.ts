@@ -1,7 +1,7 @@
 import { string } from '@ottla/client'
 import { type KStream, keyValueStore, type Processor, StreamsBuilder, StreamsError } from '@ottla/streams'
 import type { Source } from '../catalog/source.ts'
-import { SqlError } from '../errors.ts'
+import { type ProblemListener, SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import { WorkLimitError, withStepLimit } from '../functions/work.ts'
@@ -43,9 +43,14 @@ export interface PlanOptions {
   readonly read: (builder: StreamsBuilder, at: number) => KStream<string, Row>
   readonly now: () => number
   /** Receives non-fatal errors. */
-  readonly onProblem: (message: string) => void
+  readonly onProblem: ProblemListener
   /** Receives the cost of each evaluation. Throwing anything but SqlError aborts the query. */
   readonly onSteps?: ((steps: number) => void) | undefined
+  /**
+   * If set, a stream joins the version of a table that was valid at each record's time. Returns the time at which the
+   * history of the source at index `at` begins. Older records join the current version.
+   */
+  readonly firstVersionTime?: Context['firstVersionTime']
   /** A query that `ends` may use `order by` on a stream. A `persistent` query materializes its table. */
   readonly lifetime: 'ends' | 'continuous' | 'persistent'
 }
@@ -61,12 +66,25 @@ export function planQuery(parsed: Select, options: PlanOptions): QueryPlan {
   }
 }
 
-function plan(parsed: Select, { sources, read, now, onProblem, onSteps, lifetime }: PlanOptions): QueryPlan {
+function plan(
+  parsed: Select,
+  { sources, read, now, onProblem, onSteps, lifetime, firstVersionTime }: PlanOptions,
+): QueryPlan {
   const scope = new Scope(parsed, sources)
   const select = scope.isTyped ? parsed : withWindowStart(parsed)
   const builder = new StreamsBuilder({ value: typedJson })
   const resolver: Resolver<Rows> = { column: (column) => scope.column(column), now, isTyped: scope.isTyped }
-  const base: Context = { builder, scope, resolver, read: (at) => read(builder, at), onProblem, onSteps }
+  const isBatch = lifetime === 'ends' && select.emit === null
+  const base: Context = {
+    builder,
+    scope,
+    resolver,
+    read: (at) => read(builder, at),
+    onProblem,
+    onSteps,
+    isBatch,
+    firstVersionTime,
+  }
   const [first, isGrouped] = [scope.sources[0]!, hasGroups(select)]
   const kind = isGrouped ? 'table' : first.kind
   checkClauses(select, kind, lifetime)

@@ -4,7 +4,7 @@ import type { Kafka, Producer } from '@ottla/client'
 import type { ResponseBudget } from '@ottla/client/internal'
 import type { Mask, RegistryClient } from '@ottla/schema'
 import type { PersistentQuery } from '../catalog/catalog.ts'
-import { SqlError } from '../errors.ts'
+import { type ProblemListener, SqlError } from '../errors.ts'
 import type { Start, Statement } from '../language/syntax.ts'
 import { boundsOf, historyOf } from './history.ts'
 
@@ -24,6 +24,8 @@ export interface Environment {
   /** For new persistent queries: the time between commits, and the size of the record cache. */
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
+  /** How long a silent partition holds back event time. The default depends on the query. */
+  readonly idleTimeoutMs?: number | undefined
   /** The user's share of a process that serves several users. */
   readonly cpu?: CpuQuota | undefined
   /** @internal The user's memory for fetch responses in such a process. */
@@ -31,7 +33,7 @@ export interface Environment {
   /** Called for each masked key or value. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
   /** Gets each skipped record and each failed expression, as ksqlDB's processing log does. */
-  readonly onProblem: (message: string) => void
+  readonly onProblem: ProblemListener
 }
 
 /** The environment after `set` or `unset`. Throws SqlError for a setting that has no meaning here. */
@@ -46,6 +48,7 @@ export function withSetting(
 }
 
 const MAX_COMMIT_INTERVAL_MS = 60_000
+const MAX_IDLE_TIMEOUT_MS = 86_400_000
 const MAX_CACHE_BYTES = 64 * 1024 * 1024
 
 /** `value` is null for `unset`. */
@@ -56,6 +59,7 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
   'commit.interval.ms': (name, value) => ({ commitIntervalMs: parseInteger(name, value, MAX_COMMIT_INTERVAL_MS) }),
   'cache.max.bytes.buffering': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
   'statestore.cache.max.bytes': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
+  'ottla.idle.timeout.ms': (name, value) => ({ idleTimeoutMs: parseInteger(name, value, MAX_IDLE_TIMEOUT_MS, 1) }),
   'ottla.unmask': (name, value) => ({ unmask: parseChoice(name, value, ['true', 'false']) === 'true' }),
   // These two settings are fixed.
   'processing.guarantee': (name, value) => fixedSetting(name, value, ['exactly_once_v2', 'exactly_once']),
@@ -72,10 +76,10 @@ function fixedSetting(name: string, value: string | null, choices: readonly stri
   return {}
 }
 
-function parseInteger(name: string, value: string | null, max: number): number | undefined {
+function parseInteger(name: string, value: string | null, max: number, min = 0): number | undefined {
   if (value === null) return undefined
-  if (/^\d+$/.test(value) && Number(value) <= max) return Number(value)
-  throw new SqlError(`'${name}' must be a number from 0 to ${max}`)
+  if (/^\d+$/.test(value) && Number(value) >= min && Number(value) <= max) return Number(value)
+  throw new SqlError(`'${name}' must be a number from ${min} to ${max}`)
 }
 
 /** The console derives topic lineage from this name. */

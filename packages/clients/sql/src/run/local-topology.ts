@@ -1,5 +1,11 @@
 import { type Serde, string, type Topic, topic } from '@ottla/client'
-import { type KStream, type StreamsBuilder, type Topology, TopologyRunner } from '@ottla/streams'
+import {
+  type KStream,
+  type StreamsBuilder,
+  type Topology,
+  TopologyRunner,
+  type TopologyRunnerOptions,
+} from '@ottla/streams'
 import type { Row } from '../plan/row.ts'
 
 /** Rows never leave the process, so they are serialized as numeric handles. */
@@ -38,20 +44,25 @@ export function localRows(builder: StreamsBuilder, at: number): KStream<string, 
 export class LocalTopology {
   readonly #runner: TopologyRunner
 
-  /** `onStateChange` gets the bytes by which the state grows or shrinks. */
-  constructor(topology: Topology, onStateChange?: (bytes: number) => void) {
+  constructor(topology: Topology, options: Omit<TopologyRunnerOptions, 'now'> = {}) {
     // Queries use only the times of their rows.
-    this.#runner = new TopologyRunner(topology, { onStateChange, now: () => 0 })
+    this.#runner = new TopologyRunner(topology, { ...options, now: () => 0 })
   }
 
-  /** Feeds a row to the source at index `at`. */
-  async process(at: number, row: Row): Promise<void> {
+  /** Feeds a row to the source at index `at`. `partitionTime` is the newest time before it in its partition. */
+  async process(at: number, row: Row, partitionTime = -1): Promise<void> {
     const key = row.id === null ? null : Buffer.from(row.id)
-    await this.#runner.process(`source-${at}`, {
+    const record = {
       key,
       value: Buffer.from(handles.serialize(row)),
       timestamp: row.time,
       headers: {},
-    })
+    }
+    if (partitionTime > row.time) await this.#runner.processOutOfOrder(`source-${at}`, record, partitionTime)
+    else await this.#runner.process(`source-${at}`, record)
+  }
+
+  advanceWatermark(time: number, pause: () => Promise<void>): Promise<void> {
+    return this.#runner.advanceWatermarks(time, pause)
   }
 }

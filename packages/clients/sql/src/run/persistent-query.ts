@@ -10,10 +10,10 @@ import type { Value } from '../language/syntax.ts'
 import { RESULTS_STORE } from '../plan/context.ts'
 import type { Result, Row } from '../plan/row.ts'
 import { applicationIdOf, type Environment } from './environment.ts'
-import { untilProcessed } from './progress.ts'
+import { defaultIdleTimeoutMs, describeLateRecord, usesEventTime, waitsForWatermark } from './event-time.ts'
 import { type QueryTopology, topologyOf } from './topology.ts'
 
-export type StreamsOptions = Omit<KafkaStreamsOptions, 'kafka' | 'applicationId' | 'waitingTopics'>
+export type StreamsOptions = Omit<KafkaStreamsOptions, 'kafka' | 'applicationId' | 'watermarks'>
 
 /**
  * Runs a persistent query with exactly-once semantics. Offsets and state are stored in the cluster, so the query can
@@ -23,29 +23,29 @@ export class RunningQuery {
   readonly query: PersistentQuery
   /** For metrics, and for the `queryHandler` that other processes need. */
   readonly streams: KafkaStreams
-  readonly #kafka: Kafka
   readonly #topology: QueryTopology
   readonly #ended = new AbortController()
-  #pausedTopics: readonly string[]
+  #running: Promise<void> | null = null
 
   static async open(
     query: PersistentQuery,
     environment: Environment,
     options: StreamsOptions = {},
   ): Promise<RunningQuery> {
-    return new RunningQuery(query, environment.kafka, await topologyOf(query, environment), options)
+    return new RunningQuery(query, environment, await topologyOf(query, environment), options)
   }
 
-  private constructor(query: PersistentQuery, kafka: Kafka, parts: QueryTopology, options: StreamsOptions) {
+  private constructor(
+    query: PersistentQuery,
+    { kafka, onProblem }: Environment,
+    parts: QueryTopology,
+    options: StreamsOptions,
+  ) {
     const { applicationId, sources, commitIntervalMs, cacheBytes } = query
-    const { lookups, topology } = parts
+    const { select, topology } = parts
     this.query = query
-    this.#kafka = kafka
     this.#topology = parts
-    // Streams wait for the join's lookup topics to load, except in a self-join.
-    this.#pausedTopics =
-      lookups.length === 0 ? [] : sources.map(({ topic }) => topic).filter((topic) => !lookups.includes(topic))
-    const waitingTopics = (): readonly string[] => this.#pausedTopics
+    const idleTimeoutMs = query.idleTimeoutMs ?? defaultIdleTimeoutMs(select)
     this.streams = new KafkaStreams(topology, {
       processingGuarantee: 'exactly_once_v2',
       // Disable the cache, so that every update is emitted.
@@ -55,7 +55,8 @@ export class RunningQuery {
       ...(cacheBytes !== undefined && { statestoreCacheMaxBytes: cacheBytes }),
       kafka,
       applicationId,
-      waitingTopics,
+      watermarks: usesEventTime(select, sources) ? { idleTimeoutMs } : undefined,
+      onLateRecord: (_record, reason) => onProblem(describeLateRecord(reason), 'late'),
       mayProcess: () => {
         parts.steps.reset()
         return options.mayProcess?.() ?? true
@@ -64,13 +65,14 @@ export class RunningQuery {
   }
 
   /** Resolves after `close`. Rejects if the query fails: with SqlError if a record does not fit it. */
-  async run(): Promise<void> {
-    const release = async (): Promise<void> => {
-      if (this.#pausedTopics.length > 0) await this.#untilProcessed(this.#topology.lookups)
-      this.#pausedTopics = []
-    }
+  run(): Promise<void> {
+    this.#running ??= this.#run()
+    return this.#running
+  }
+
+  async #run(): Promise<void> {
     try {
-      await Promise.all([this.streams.run().finally(() => this.#ended.abort()), release()])
+      await this.streams.run().finally(() => this.#ended.abort())
     } catch (error) {
       await this.close()
       throw error instanceof ProcessingError && error.cause instanceof SqlError
@@ -85,8 +87,13 @@ export class RunningQuery {
    */
   async caughtUp(signal?: AbortSignal): Promise<boolean> {
     const until = signal === undefined ? this.#ended.signal : AbortSignal.any([signal, this.#ended.signal])
-    const topics = this.query.sources.map(({ topic }) => topic)
-    await untilProcessed(this.#kafka, this.query.applicationId, topics, until)
+    await this.streams
+      .caughtUp(until, waitsForWatermark(this.#topology.select) ? 'watermarks' : 'records')
+      .catch((error: unknown) => {
+        if (!until.aborted) throw error
+      })
+    // The caller of `run` must learn of a failure before anyone concludes that the query has simply ended.
+    if (this.#ended.signal.aborted) await this.#running?.catch(() => {})
     return !until.aborted
   }
 
@@ -124,10 +131,6 @@ export class RunningQuery {
   async close(): Promise<void> {
     await this.streams.close()
     this.#ended.abort()
-  }
-
-  #untilProcessed(topics: readonly string[]): Promise<void> {
-    return untilProcessed(this.#kafka, this.query.applicationId, topics, this.#ended.signal)
   }
 }
 

@@ -1,3 +1,4 @@
+import { Mutex, sleep } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import {
   type PartitionRange,
@@ -16,16 +17,26 @@ import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { withQuota } from './cpu-quota.ts'
 import { type Environment, startOf } from './environment.ts'
+import {
+  defaultIdleTimeoutMs,
+  describeLateRecord,
+  firstVersionTimes,
+  hasEventTime,
+  hasGracePeriod,
+  usesEventTime,
+} from './event-time.ts'
 import { historyOf } from './history.ts'
 import { type Inputs, resolveInputs } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
+import { PartitionTimes } from './partition-times.ts'
 import { RecordSteps, TooManyRows } from './record-steps.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerger } from './timestamp-merger.ts'
 
+const IDLE_CHECK_INTERVAL_MS = 250
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
 
 export interface Progress {
@@ -80,6 +91,10 @@ export class Query {
   #changes: JsonObject[] = []
   readonly #onMemory: OpenOptions['onMemory']
   readonly #stepCounter: RecordSteps
+  /** null if the query has neither windows nor stream joins. */
+  readonly #times: PartitionTimes | null
+  /** A bounded query accepts its records in any order, unless it sets a grace period. */
+  readonly #dropsLateRecords: boolean
   #stateBytes = 0
   /** The size of the undelivered results and changes. */
   #pendingBytes = 0
@@ -101,7 +116,16 @@ export class Query {
     )
     const now = (): number => environment.kafka.engine.world.clock.now()
     const ends = exit || select.emit === null
-    const options = { sources: inputs.sources, read: localRows, now, onProblem: environment.onProblem }
+    // A query that starts at the end of its stream needs no old versions of its tables.
+    const isTemporal = select.emit !== null && (select.start ?? environment.start) !== 'now'
+    const firstVersionTime = isTemporal ? firstVersionTimes(environment.kafka, inputs.sources) : undefined
+    const options = {
+      firstVersionTime,
+      sources: inputs.sources,
+      read: localRows,
+      now,
+      onProblem: environment.onProblem,
+    }
     const work = new RecordSteps(environment.cpu)
     const plan = await withQuota(environment.cpu, () =>
       withSourceLocation(text, () =>
@@ -136,7 +160,14 @@ export class Query {
     this.#environment = environment
     this.#inputs = inputs
     results.forEach((key, result) => this.#collectResult(key, result), { name: 'result' })
-    this.#topology = new LocalTopology(builder.build(), onMemory && ((bytes) => void (this.#stateBytes += bytes)))
+    const hasWatermarks = usesEventTime(select, inputs.sources)
+    this.#times = hasWatermarks ? new PartitionTimes(environment.idleTimeoutMs ?? defaultIdleTimeoutMs(select)) : null
+    this.#dropsLateRecords = !ends || hasGracePeriod(select)
+    this.#topology = new LocalTopology(builder.build(), {
+      hasWatermarks,
+      onStateChange: onMemory && ((bytes) => void (this.#stateBytes += bytes)),
+      onLateRecord: (_record, reason) => environment.onProblem(describeLateRecord(reason), 'late'),
+    })
     const bounds = inputs.bounds[0]!
     const existing = bounds.ends.reduce((sum, { offset }, at) => sum + offset - bounds.starts[at]!.offset, 0)
     this.#progress = { topic: inputs.sources[0]!.topic, records: 0, existing, rows: 0 }
@@ -154,14 +185,16 @@ export class Query {
     }
     this.#signal = signal
     const all = sources.map((_, at) => at).toReversed()
-    // Load the table sides first, or existing records would find no match.
     const lookupSources = all.filter((at) => at > 0 && this.select.joins[at - 1]!.within === null)
+    const streamedSources = all.filter((at) => !lookupSources.includes(at))
+    const histories = await Promise.all(streamedSources.map((at) => this.#historyOf(at)))
+    for (const [index, at] of streamedSources.entries()) this.#times?.addSource(at, histories[index]!)
+    // Load the table sides first, or existing records would find no match.
     for (const at of lookupSources) {
       const ranges = await historyOf(kafka, bounds[at]!, 'beginning')
       await readRanges(kafka, ranges, (records) => this.#process(records, [at], view, false), readOptions)
     }
-    const streamedSources = all.filter((at) => !lookupSources.includes(at))
-    const history = distinct((await Promise.all(streamedSources.map((at) => this.#historyOf(at)))).flat())
+    const history = distinct(histories.flat())
     const merger =
       this.kind === 'stream' && streamedSources.length === 1 && this.table === null
         ? null
@@ -176,6 +209,13 @@ export class Query {
       )
     if (merger !== null) await this.#process(merger.rest(), streamedSources, view, false)
     if (this.#isLimitReached || signal.aborted) return
+    // A batch has no more records, whereas the newest windows of a stream are still open.
+    if (this.ends && this.#times !== null)
+      await this.#advanceWatermark(
+        this.select.emit === null ? Number.MAX_SAFE_INTEGER : this.#times.newest,
+        view,
+        false,
+      )
     await view.caughtUp(this.#progress)
     if (this.ends) return
     const requiresSameLog = this.kind !== 'stream'
@@ -188,11 +228,55 @@ export class Query {
         to: null,
         ...(requiresSameLog && { observedEpoch: leaderEpoch }),
       }))
-    await readRanges(kafka, distinct(liveRanges), (records) => this.#process(records, all, view, true), {
+    await this.#follow(distinct(liveRanges), all, view, {
       ...readOptions,
       includesNewPartitions: true,
       requiresSameLog,
     })
+  }
+
+  /** Processes new records, and advances event time past idle partitions in between. */
+  async #follow(
+    ranges: readonly PartitionRange[],
+    sourceIndexes: readonly number[],
+    view: View,
+    options: ReadOptions,
+  ): Promise<void> {
+    const { kafka } = this.#environment
+    const ended = new AbortController()
+    const signal = AbortSignal.any([options.signal!, ended.signal])
+    const mutex = new Mutex()
+    const watchIdleness = async (times: PartitionTimes): Promise<void> => {
+      while (!this.#isLimitReached) {
+        await sleep(kafka.engine.world.clock, IDLE_CHECK_INTERVAL_MS, signal)
+        if (signal.aborted) return
+        await mutex.runExclusive(() => {
+          times.addWaitingTime(IDLE_CHECK_INTERVAL_MS)
+          return this.#process([], sourceIndexes, view, true)
+        })
+      }
+    }
+    const process = (records: readonly ConsumerRecord[]) =>
+      mutex.runExclusive(() => this.#process(records, sourceIndexes, view, true))
+    const work = [readRanges(kafka, ranges, process, { ...options, signal })]
+    if (this.#times !== null) work.push(watchIdleness(this.#times))
+    await Promise.allSettled(work.map((one) => one.finally(() => ended.abort())))
+    await Promise.all(work)
+  }
+
+  /** Emits the results that `time` makes final. */
+  async #advanceWatermark(time: number, view: View, isCaughtUp: boolean): Promise<void> {
+    const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock, this.#environment.cpu)
+    const pause = async (): Promise<void> => {
+      this.#stepCounter.reset()
+      if (!timeSlice.isOver) return
+      await this.#emit(view, isCaughtUp)
+      await timeSlice.pause()
+    }
+    await this.#topology.advanceWatermark(time, pause).catch((error: unknown) => {
+      throw error instanceof ProcessingError && error.cause instanceof SqlError ? error.cause : error
+    })
+    await this.#emit(view, isCaughtUp)
   }
 
   #historyOf(at: number): Promise<PartitionRange[]> {
@@ -234,7 +318,7 @@ export class Query {
     view: View,
     isCaughtUp: boolean,
   ): Promise<ConsumerRecord | null> {
-    const { sources, reader } = this.#inputs
+    const { sources } = this.#inputs
     const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock, this.#environment.cpu)
     if (this.#onMemory !== undefined) {
       this.#inputBytes = sizeOfRecords(records) - records.length * RECORD_OVERHEAD_BYTES
@@ -248,20 +332,27 @@ export class Query {
       }
       if (this.#isLimitReached) break
       this.#stepCounter.reset()
-      for (const at of sourceIndexes) {
-        if (sources[at]!.topic !== record.topic) continue
-        if (at === 0) this.#progress.records++
-        const row = await readRow(sources[at]!, record, reader, this.#environment.onProblem)
-        if (row !== null)
-          await this.#topology
-            .process(at, row)
-            .catch((error: unknown) => Promise.reject(withRecordContext(error, record) as Error))
-      }
+      for (const at of sourceIndexes) if (sources[at]!.topic === record.topic) await this.#feed(at, record)
     }
+    if (this.#times !== null && this.#dropsLateRecords)
+      await this.#advanceWatermark(this.ends ? this.#times.historyWatermark : this.#times.watermark, view, isCaughtUp)
     await this.#emit(view, isCaughtUp)
     this.#inputBytes = 0
     this.#reportMemory()
     return this.#isLimitReached ? (records.at(-1) ?? null) : null
+  }
+
+  async #feed(at: number, record: ConsumerRecord): Promise<void> {
+    const source = this.#inputs.sources[at]!
+    if (at === 0) this.#progress.records++
+    const row = await readRow(source, record, this.#inputs.reader, this.#environment.onProblem)
+    const partitionTime = this.#times?.observe(at, record, row !== null && hasEventTime(source, row) ? row.time : -1)
+    if (row === null) return
+    try {
+      await this.#topology.process(at, row, this.#dropsLateRecords ? partitionTime : -1)
+    } catch (error) {
+      throw withRecordContext(error, record)
+    }
   }
 
   async #emit(view: View, isCaughtUp: boolean): Promise<void> {
@@ -269,7 +360,7 @@ export class Query {
     this.#changes = []
     this.#results = []
     this.#pendingBytes = 0
-    this.#rows.evictOldWindows()
+    if (!this.ends) this.#rows.evictOldWindows()
     this.#reportMemory()
     this.#progress.rows += rows.length
     if (rows.length > 0) await view.add(rows, isCaughtUp)

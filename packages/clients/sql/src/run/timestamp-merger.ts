@@ -16,8 +16,8 @@ interface Queue {
 }
 
 /**
- * Merges the existing records of several partitions by timestamp. Otherwise the first partition would advance stream
- * time, and the records of the others would be dropped as late.
+ * Merges the existing records of several partitions by timestamp. This lets the watermark advance evenly, which
+ * keeps few windows open, and gives order-dependent aggregates the order in which the records were written.
  */
 export class TimestampMerger {
   readonly #queues: ReadonlyMap<string, Queue>

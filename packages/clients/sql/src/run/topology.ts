@@ -10,12 +10,13 @@ import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
 import { type Writer, windowSuffixBytes, writerFor } from '../formats/writer.ts'
 import { parse } from '../language/statements.ts'
-import type { InsertSelect } from '../language/syntax.ts'
+import type { InsertSelect, Select } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Result, Row } from '../plan/row.ts'
 import { findByName } from '../types/type.ts'
 import { withQuota } from './cpu-quota.ts'
 import { type Environment } from './environment.ts'
+import { firstVersionTimes, hasEventTime } from './event-time.ts'
 import { copyReader } from './masking.ts'
 import { RecordSteps } from './record-steps.ts'
 import { TimeSlice } from './time-slice.ts'
@@ -24,8 +25,7 @@ export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
   readonly topology: Topology
   readonly steps: RecordSteps
   readonly hasWindows: boolean
-  /** The table-side topics of joins, whose existing records must be loaded first. */
-  readonly lookups: readonly string[]
+  readonly select: Select
 }
 
 /** For the `id` of a row. */
@@ -62,7 +62,10 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
         steps.reset()
         if (row !== null) context.forward({ key, value: row, timestamp: row.time })
       }
-    return topics.get(source.topic)!.processValues(decode, { name: `read-${at}-${source.topic}` })
+    return topics.get(source.topic)!.processValues(decode, {
+      name: `read-${at}-${source.topic}`,
+      hasEventTime: (row) => hasEventTime(source, row as Row),
+    })
   }
   const now = (): number => environment.kafka.engine.world.clock.now()
   const { builder, results, stored } = await withQuota(cpu, () =>
@@ -73,6 +76,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
         now,
         onProblem,
         onSteps: cpu && steps.add,
+        firstVersionTime: firstVersionTimes(environment.kafka, sources),
         lifetime: 'persistent',
       }),
     ),
@@ -84,14 +88,12 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   results
     .process(sinkEncoder(query, environment), { name: 'write' })
     .to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
-  const lookups =
-    sources[0]!.kind === 'table' ? [] : sources.filter((_, at) => at > 0 && select.joins[at - 1]!.within === null)
   return {
     topology: builder.build(),
     stored,
     steps,
     hasWindows: select.window !== null,
-    lookups: lookups.map((source) => source.topic),
+    select,
   }
 }
 
@@ -130,7 +132,7 @@ function sinkEncoder(
         context.forward({ key: key!, value: value!, timestamp: time, headers: forwardedHeaders })
       } catch (error) {
         if (!(error instanceof BadRecord)) throw error
-        environment.onProblem(`skipped a row of ${sink.name}: ${error.message}`)
+        environment.onProblem(`skipped a row of ${sink.name}: ${error.message}`, 'skipped')
       }
     }
 }

@@ -29,6 +29,7 @@ class Runner {
   /** Cleared only once the query has passed the records on which it failed. */
   error: string | null = null
   readonly problems: string[] = []
+  readonly losses = { late: 0, skipped: 0 }
   readonly #options: RunnersOptions
   readonly #ended: Promise<void>
   #isStopped = false
@@ -79,7 +80,8 @@ class Runner {
     const principal = log.queryEntries.get(query.id)?.principal ?? ''
     const cpu = cpuOf(principal)
     using state = this.#options.memory.open(principal)
-    const onProblem = (message: string): void => {
+    const onProblem: Environment['onProblem'] = (message, loss) => {
+      if (loss !== undefined) this.losses[loss]++
       if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > MAX_PROBLEMS) this.problems.shift()
     }
     // Kept short, because a dead server's open transaction blocks consumers of the results.
@@ -149,8 +151,8 @@ export class Runners {
       if (!this.#runners.has(id)) this.#runners.set(id, new Runner(query, this.#options))
   }
 
-  stateOf(id: string): Readonly<Pick<Runner, 'running' | 'error' | 'problems'>> {
-    return this.#runners.get(id) ?? { running: null, error: null, problems: [] }
+  stateOf(id: string): Readonly<Pick<Runner, 'running' | 'error' | 'problems' | 'losses'>> {
+    return this.#runners.get(id) ?? { running: null, error: null, problems: [], losses: { late: 0, skipped: 0 } }
   }
 
   /**

@@ -1,4 +1,6 @@
 /** `show`, `describe` and `explain` in the shapes of ksqlDB, with only what the caller may see. */
+import { forEachConcurrently } from '@ottla/base'
+import { type Kafka, KafkaError } from '@ottla/client'
 import {
   type Column,
   type InspectionResult,
@@ -14,6 +16,9 @@ import type { Call } from '../call.ts'
 import { catalogFor, namesIn } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
+const CONCURRENT_LAG_REQUESTS = 16
+const LAG_TIMEOUT_MS = 2000
+
 type Inspection = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
 
 export async function inspectionResponse(
@@ -24,16 +29,18 @@ export async function inspectionResponse(
   const all = await inspectCatalog(inspection, await catalogFor(namesIn(inspection), call), call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
   const shown = visible(all, rights)
+  const lags = await lagsOf(shown.type === 'queries' ? shown.queries : [], call.server.options.kafka)
   const infoOf = (query: PersistentQuery): QueryInfo => {
     const { id, statement, sink, sources, applicationId } = query
-    const { error: failure, problems } = runners.stateOf(id)
+    const { error: failure, problems, losses } = runners.stateOf(id)
     // The query does not fail on a missing topic: it waits.
     const missing = sources.find(({ topic }) => rights.isMissing(topic))?.topic
     const error =
       failure ?? (missing === undefined ? null : `the topic ${missing} is deleted. Create it again, or end the query`)
     const state = error === null ? 'RUNNING' : 'ERROR'
+    const maySeeCounts = call.caller.id === '' || sources.every(({ topic }) => rights.mayRead(topic))
     // Error messages can contain record values.
-    const maySeeErrors = !query.unmask && sources.every(({ topic }) => rights.mayRead(topic))
+    const maySeeErrors = !query.unmask && maySeeCounts
     const isHidden = !maySeeErrors && call.caller.id !== ''
     return {
       id,
@@ -48,12 +55,36 @@ export async function inspectionResponse(
       sourceKafkaTopics: sources.map(({ topic }) => topic),
       error: failure !== null && isHidden ? 'The log of the server has the reason' : error,
       problems: isHidden ? [] : problems,
+      lateRecords: maySeeCounts ? losses.late : null,
+      skippedRecords: maySeeCounts ? losses.skipped : null,
+      lag: maySeeCounts ? (lags.get(id) ?? null) : null,
     }
   }
   const isDraft = inspection.type === 'explain' && 'type' in inspection.subject
   const body = bodyOf(shown, infoOf, isDraft)
-  const states = body['@type'] === 'queries' ? body.queries.map(({ id, state, error }) => ({ id, state, error })) : []
+  const states = body['@type'] === 'queries' ? body.queries.map(statusColumns) : []
   return { ...body, rows: rowsOf(shown).map((row, at) => ({ ...states[at], ...row })) }
+}
+
+function statusColumns({ id, state, lag, lateRecords, skippedRecords, error }: QueryInfo) {
+  return { id, state, lag, late: lateRecords, skipped: skippedRecords, error }
+}
+
+/** By query id. Omits a lag that cannot be determined, because the list is needed most during an outage. */
+async function lagsOf(queries: readonly PersistentQuery[], kafka: Kafka): Promise<Map<string, number>> {
+  const lags = new Map<string, number>()
+  await forEachConcurrently(queries, CONCURRENT_LAG_REQUESTS, async ({ id, applicationId }) => {
+    try {
+      const partitions = await kafka.admin().groups.lag(applicationId, { totalTimeoutMs: LAG_TIMEOUT_MS })
+      lags.set(
+        id,
+        partitions.reduce((sum, { lag }) => sum + lag, 0),
+      )
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+    }
+  })
+  return lags
 }
 
 function topicsIn(found: InspectionResult): string[] {

@@ -1,0 +1,155 @@
+/** Compares the final results of windows and joins with those of SQLite. */
+import { DatabaseSync } from 'node:sqlite'
+import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { expect, it, onTestFinished } from 'vitest'
+import { Catalog, type PersistentQuery } from '../catalog/catalog.ts'
+import { type Change, commandOf } from '../catalog/commands.ts'
+import { parseScript } from '../language/statements.ts'
+import { recordsOf, Script } from '../script.test-support.ts'
+import {
+  DECLARATIONS,
+  type Event,
+  generateEvents,
+  generateQueries,
+  type QueryPair,
+} from './differential.test-support.ts'
+import type { Environment } from './environment.ts'
+import { RunningQuery } from './persistent-query.ts'
+
+const TOPICS = ['prices', 'orders', 'payments'] as const
+const CHUNK_SIZE = 200
+
+const normalize = (rows: readonly unknown[][]): string[] =>
+  rows
+    .filter(([key]) => key !== -1)
+    .map(String)
+    .sort()
+
+function batchResult(events: readonly Event[], sql: string): string[] {
+  using database = new DatabaseSync(':memory:')
+  for (const topic of TOPICS) database.exec(`create table ${topic} (id int, item int, amount int, ts int)`)
+  for (const { topic, id, item, amount, ts } of events)
+    database.exec(`insert into ${topic} values (${id}, ${item}, ${amount}, ${ts})`)
+  const statement = database.prepare(sql)
+  statement.setReturnArrays(true)
+  return normalize(statement.all() as unknown as unknown[][])
+}
+
+async function sinkResult(kafka: Kafka, { name, kind, streaming }: QueryPair): Promise<string[]> {
+  let records = await recordsOf(kafka, name.toUpperCase())
+  // A final result must be written only once, so only changes are compacted.
+  if (kind === 'table' && streaming.endsWith('changes'))
+    records = [...new Map(records.map((record) => [record.key!.toString('hex'), record])).values()]
+  const rows = records.filter(({ value }) => value !== null)
+  return normalize(
+    rows.map(({ key, value }) => [
+      Number.parseInt(String(key), 10),
+      ...Object.values(JSON.parse(String(value)) as Record<string, unknown>),
+    ]),
+  )
+}
+
+async function produce(kafka: Kafka, events: readonly Event[]): Promise<void> {
+  await using producer = kafka.producer()
+  for (const topic of TOPICS) {
+    const records = events.filter((event) => event.topic === topic)
+    if (records.length > 0)
+      await producer.sendBatch(
+        topic,
+        records.map((event) => ({ partition: event.partition, key: String(event.id), value: JSON.stringify(event) })),
+      )
+  }
+}
+
+async function setUp(partitions: number, seed: number) {
+  // The sinks receive records from 2018.
+  const server = await startKafka({
+    topics: TOPICS.map((name) => ({ name, partitions })),
+    config: { 'log.retention.ms': '-1' },
+  })
+  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  onTestFinished(() => kafka.close().then(() => server.stop()))
+  const problems: string[] = []
+  const environment: Environment = {
+    kafka,
+    registry: new RegistryClient('http://127.0.0.1:1'),
+    onProblem: (problem) => void problems.push(problem),
+  }
+  return { kafka, environment, problems, events: generateEvents(seed, partitions), pairs: generateQueries(seed) }
+}
+
+async function createQueries(pairs: readonly QueryPair[], environment: Environment): Promise<PersistentQuery[]> {
+  const script =
+    DECLARATIONS + pairs.map(({ kind, name, streaming }) => `create ${kind} ${name} as ${streaming};`).join('')
+  let catalog = Catalog.EMPTY
+  for (const statement of parseScript(script))
+    catalog = catalog.with((await commandOf(statement as Change, catalog, environment))!)
+  return [...catalog.queries.values()]
+}
+
+/** Fails the query in the middle of its work, without a last commit. Its state is lost. */
+async function runUntilCrash(query: PersistentQuery, environment: Environment, maxSteps: number): Promise<void> {
+  let steps = 0
+  const running = await RunningQuery.open(query, environment, {
+    commitIntervalMs: 10,
+    mayProcess: () => {
+      if (++steps > maxSteps) throw new Error('injected crash')
+      return true
+    },
+  })
+  await expect(running.run()).rejects.toThrow('injected crash')
+}
+
+const RUNS = [1, 6].flatMap((partitions) =>
+  ['live', 'backlog', 'crashes'].map((mode, index) => ({ mode, partitions, seed: 10 * partitions + index })),
+)
+
+it.each(RUNS)(
+  'persistent queries: $mode, $partitions partitions',
+  async ({ mode, partitions, seed }) => {
+    const { kafka, environment, problems, events, pairs } = await setUp(partitions, seed)
+    const queries = await createQueries(pairs, environment)
+    const pending = [...events]
+    for (let crash = 1; mode === 'crashes' && crash <= 3; crash++) {
+      await produce(kafka, pending.splice(0, CHUNK_SIZE))
+      await Promise.all(queries.map((query) => runUntilCrash(query, environment, 250 * crash)))
+    }
+    if (mode !== 'live') await produce(kafka, pending.splice(0))
+    // Live queries have two members, so watermarks must cross between them.
+    const members = mode === 'live' ? [...queries, ...queries] : queries
+    const running = await Promise.all(members.map((query) => RunningQuery.open(query, environment)))
+    const ended = Promise.all(running.map((one) => one.run()))
+    while (pending.length > 0) {
+      await produce(kafka, pending.splice(0, CHUNK_SIZE))
+      await running[0]!.caughtUp()
+    }
+    await Promise.all(running.map((one) => one.caughtUp()))
+    await Promise.all([ended, ...running.map((one) => one.close())])
+
+    for (const pair of pairs) {
+      const expected = batchResult(events, pair.batch)
+      expect(expected.length, pair.name).toBeGreaterThan(10)
+      expect.soft(await sinkResult(kafka, pair), pair.name).toEqual(expected)
+    }
+    expect(problems).toEqual([])
+  },
+  240_000,
+)
+
+it.each([1, 6])(
+  'transient queries: %i partitions',
+  async (partitions) => {
+    const { kafka, environment, events, pairs } = await setUp(partitions, partitions)
+    await produce(kafka, events)
+    await using script = new Script(environment)
+    await script.run(DECLARATIONS)
+    for (const { name, streaming, batch } of pairs) {
+      const rows = await script.run(streaming)
+      expect.soft(normalize(rows.map((row) => Object.values(row))), name).toEqual(batchResult(events, batch))
+    }
+    expect(script.problems).toEqual([])
+  },
+  120_000,
+)

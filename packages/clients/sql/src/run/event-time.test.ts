@@ -1,0 +1,85 @@
+import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { expect, it, onTestFinished } from 'vitest'
+import { parse } from '../language/statements.ts'
+import type { JsonObject } from '../plan/row.ts'
+import { recordsOf, Script } from '../script.test-support.ts'
+
+const DAY_MS = 86_400_000
+const daily = (grace = ''): string =>
+  `select k, count(*) as n from events window tumbling (size 1 day${grace}) group by k`
+
+async function setUp() {
+  const server = await startKafka({ topics: [{ name: 'events', partitions: 3 }, 'names'] })
+  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })
+  onTestFinished(async () => {
+    await script.close()
+    await kafka.close()
+    await server.stop()
+  })
+  await script.run(
+    "create stream events (k string, ts bigint) with (kafka_topic = 'events', format = 'json', timestamp = 'ts')",
+  )
+  const send = (partition: number, ...days: number[]) =>
+    kafka.producer().sendBatch(
+      'events',
+      days.map((day) => ({ partition, value: JSON.stringify({ k: 'a', ts: day * DAY_MS }) })),
+    )
+  const valuesOf = async (topic: string): Promise<string[]> =>
+    (await recordsOf(kafka, topic)).map(({ value }) => String(value))
+  return { kafka, script, send, valuesOf }
+}
+
+it('counts a bounded input in any order, unless the query sets a grace period', async () => {
+  const { script, send } = await setUp()
+  await send(0, 9, 8, 7, 6)
+  expect(await script.run(daily())).toHaveLength(4)
+  expect(script.problems).toEqual([])
+  expect(await script.run(daily(', grace period 1 day'))).toHaveLength(2)
+  expect(script.problems).toEqual(
+    Array.from({ length: 2 }, () => 'skipped a late record, because its window is closed'),
+  )
+})
+
+it("judges lateness by a record's own partition, and reports it", async () => {
+  const { script, send, valuesOf } = await setUp()
+  await send(0, 9, 1)
+  await script.run(`create table counts as ${daily()}`)
+  await send(1, 1, 2)
+  await script.caughtUp()
+  expect(await valuesOf('COUNTS')).toEqual(['{"N":1}', '{"N":1}', '{"N":1}'])
+  expect(script.problems).toHaveLength(1)
+})
+
+it('emits final results past idle partitions, without a default grace period', async () => {
+  const { script, send, valuesOf } = await setUp()
+  const hourly = `${daily().replace('day', 'hour')} emit final`
+  await send(0, 1, 1, 1.25)
+  await script.run(`set 'ottla.idle.timeout.ms' = '300'; create table counts as ${hourly}`)
+  expect(await valuesOf('COUNTS')).toEqual(['{"N":2}'])
+
+  const outcome = await script.execute(parse(`${hourly} limit 1`))
+  const rows: JsonObject[] = []
+  const view = { add: async (added: readonly JsonObject[]) => void rows.push(...added), caughtUp: async () => {} }
+  if (outcome.type === 'query') await outcome.query.run(view, new AbortController().signal)
+  expect(rows).toEqual([{ K: 'a', N: 2 }])
+})
+
+it('joins old events with reference data that was loaded later', async () => {
+  const { kafka, script, send, valuesOf } = await setUp()
+  await send(0, 1)
+  await kafka.producer().send('names', { key: 'a', value: '{"name":"Ada"}' })
+  await script.run(`create table names (id string primary key, name string) with (kafka_topic = 'names', value_format = 'json');
+    create stream named as select k, name from events join names on k = id`)
+  expect(await valuesOf('NAMED')).toEqual(['{"NAME":"Ada"}'])
+})
+
+it('gives a batch outer join no provisional rows', async () => {
+  const { script, send } = await setUp()
+  await send(0, 1)
+  expect(
+    await script.run('select a.ts, b.ts from events a full join events b within 1 hour on a.k = b.k'),
+  ).toHaveLength(1)
+})

@@ -1,0 +1,56 @@
+/** The rules of event time that persistent and transient queries share. */
+import type { Kafka } from '@ottla/client'
+import type { Source } from '../catalog/source.ts'
+import type { Select } from '../language/syntax.ts'
+import type { Row } from '../plan/row.ts'
+
+const FINAL_IDLE_TIMEOUT_MS = 10_000
+const IDLE_TIMEOUT_MS = 5 * 60_000
+
+export function usesEventTime({ window, joins }: Select, sources: readonly Source[]): boolean {
+  return window !== null || (joins.length > 0 && sources[0]!.kind === 'stream')
+}
+
+/** True if some results are emitted only when the watermark passes them. */
+export function waitsForWatermark({ emit, joins }: Select): boolean {
+  return emit === 'final' || joins.some(({ type, within }) => type !== 'inner' && typeof within?.graceMs === 'number')
+}
+
+export function hasGracePeriod({ window, joins }: Select): boolean {
+  return window?.hasGrace === true || joins.some(({ within }) => typeof within?.graceMs === 'number')
+}
+
+/** Unless results wait for the watermark, a long timeout costs only state, and protects slow producers. */
+export function defaultIdleTimeoutMs(select: Select): number {
+  return waitsForWatermark(select) ? FINAL_IDLE_TIMEOUT_MS : IDLE_TIMEOUT_MS
+}
+
+/** A tombstone has no timestamp column, and the time of its record may come from an unrelated clock. */
+export function hasEventTime(source: Source, row: Row): boolean {
+  return source.timestamp === null || row.value !== null
+}
+
+export function describeLateRecord(reason: string): string {
+  return `skipped a late record, because ${reason}`
+}
+
+/**
+ * Returns `PlanOptions.firstVersionTime`. Without a timestamp column, a table's times only say when it was loaded, so
+ * reference data loaded today still matches last year's events.
+ */
+export function firstVersionTimes(kafka: Kafka, sources: readonly Source[]): (at: number) => number | Promise<number> {
+  const times = new Map<number, number | Promise<number>>()
+  const load = async (at: number): Promise<number> => {
+    const firstRecords = await kafka
+      .admin()
+      .offsets.list([sources[at]!.topic], 0)
+      .finally(() => times.delete(at))
+    const time = Math.min(...firstRecords.map(({ timestamp }) => timestamp ?? Infinity))
+    times.set(at, time)
+    return time
+  }
+  return (at) => {
+    if (!times.has(at)) times.set(at, sources[at]!.timestamp === null ? load(at) : -1)
+    return times.get(at)!
+  }
+}

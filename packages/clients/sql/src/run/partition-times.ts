@@ -1,0 +1,70 @@
+import type { PartitionRange } from '@ottla/client/internal'
+import { Idleness } from '@ottla/streams'
+
+interface PartitionState {
+  time: number
+  quietMs: number
+  /** The offset after the records that existed when the query started. */
+  readonly historyEnd: number
+  hasHistory: boolean
+}
+
+/** Derives the watermark of a transient query from the partitions of its streams. */
+export class PartitionTimes {
+  /** By source index and partition. */
+  readonly #sources = new Map<number, Map<number, PartitionState>>()
+  readonly #idleness: Idleness
+  #waitedMs = 0
+  #idleWatermark = -1
+
+  constructor(idleTimeoutMs: number) {
+    this.#idleness = new Idleness(idleTimeoutMs)
+  }
+
+  /** The watermark while more records can arrive in any partition. */
+  get watermark(): number {
+    return Math.max(this.#idleWatermark, Math.min(...this.#partitions.map(({ time }) => time)))
+  }
+
+  /** The watermark of a query that reads only the existing records. */
+  get historyWatermark(): number {
+    return Math.min(this.newest, ...this.#partitions.filter(({ hasHistory }) => hasHistory).map(({ time }) => time))
+  }
+
+  get newest(): number {
+    return Math.max(...this.#partitions.map(({ time }) => time))
+  }
+
+  addSource(at: number, history: readonly PartitionRange[]): void {
+    this.#sources.set(at, new Map(history.map(({ partition, from, to }) => [partition, newPartition(from, to!)])))
+  }
+
+  /** Returns the time of the record's partition, or -1 if the source is a table. */
+  observe(at: number, { partition, offset }: { partition: number; offset: number }, time: number): number {
+    const partitions = this.#sources.get(at)
+    if (partitions === undefined) return -1
+    if (!partitions.has(partition)) partitions.set(partition, newPartition(0, 0))
+    const state = partitions.get(partition)!
+    state.time = Math.max(state.time, time)
+    state.quietMs = 0
+    state.hasHistory = offset + 1 < state.historyEnd
+    return state.time
+  }
+
+  /**
+   * Only time spent waiting for records counts as idle, or a slow reader would make every partition idle (FLIP-471).
+   */
+  addWaitingTime(ms: number): void {
+    this.#waitedMs += ms
+    for (const state of this.#partitions) state.quietMs += ms
+    this.#idleWatermark = this.#idleness.update(this.#partitions, this.#waitedMs)
+  }
+
+  get #partitions(): PartitionState[] {
+    return [...this.#sources.values()].flatMap((partitions) => [...partitions.values()])
+  }
+}
+
+function newPartition(from: number, to: number): PartitionState {
+  return { time: -1, quietMs: 0, historyEnd: to, hasHistory: from < to }
+}

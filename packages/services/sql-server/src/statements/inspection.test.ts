@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest'
+import { queriesOf, SOON, setUp } from '../servers.test-support.ts'
+
+it('counts the late and the skipped records of a query', async () => {
+  const { sql, kafka } = await setUp()
+  await sql.execute(`
+    create stream events (k string, ts bigint) with (kafka_topic = 'events', partitions = 1, format = 'json', timestamp = 'ts');
+    create table counts as select k, count(*) from events window hopping (size 2 days, advance by 1 day) group by k`)
+  const values = ['{"k":"a","ts":9000000000}', '{"k":"a","ts":1000000000}', 'not JSON', '{']
+  await kafka.producer().sendBatch(
+    'events',
+    values.map((value) => ({ value })),
+  )
+  await expect.poll(() => queriesOf(sql), SOON).toMatchObject([{ lateRecords: 1, skippedRecords: 2, lag: 0 }])
+})
