@@ -70,7 +70,11 @@ export function escapeControls(text: string): string {
 
 function csv<T>(rows: readonly T[], columns: Columns<T>): string {
   const lines = [Object.keys(columns), ...rows.map((row) => Object.values(columns).map((cell) => cell(row)))]
-  return lines.map((line) => `${line.map(csvCell).join(',')}\n`).join('')
+  return lines.map(csvLine).join('')
+}
+
+export function csvLine(cells: readonly Cell[]): string {
+  return `${cells.map(csvCell).join(',')}\n`
 }
 
 function csvCell(cell: Cell): string {

@@ -36,6 +36,16 @@ it('prints the results of groups, and then their changes', async () => {
   expect((await run('sql', `${query} order by sum limit 1 emit changes`)).err).toContain('Add -e for the current rows')
 })
 
+it('writes CSV', async () => {
+  const query =
+    'select region, array[total, 1] as list, \'a "b"\' as text, from_unixtime(0) as at from web-orders where total ='
+  const header = 'region,list,text,at\n'
+  expect(await output('sql', '-o', 'csv', `${query} 12`)).toBe(
+    `${header}EU,"[12,1]","a ""b""",1970-01-01T00:00:00.000Z\n`,
+  )
+  expect((await run('sql', '-o', 'csv', `${query} 0`)).out).toBe(header)
+})
+
 it('sorts the existing rows', async () => {
   const query = 'select total from web-orders order by total desc'
   expect(await output('sql', '-e', `${query} limit 1`)).toBe('{"total":200}\n')

@@ -32,7 +32,7 @@ import { createCompletionSource } from '../sql/completions.ts'
 import { LiveTable } from '../sql/live-table.ts'
 import { prompt } from '../sql/prompt.ts'
 import { type ServerOption, type ServerOutcome, ServerSession, serverFor } from '../sql/server-session.ts'
-import { changelogView, describeEmptyResult, rowWriter } from '../sql/views.ts'
+import { changelogView, describeEmptyResult, type RowFormat, rowWriter } from '../sql/views.ts'
 import type { SqlServerOptions } from './sql-server.ts'
 
 interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
@@ -40,7 +40,7 @@ interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
   readonly file?: string
   readonly unmask?: boolean
   readonly yes?: boolean
-  readonly output?: 'table' | 'jsonl'
+  readonly output?: RowFormat
 }
 
 const TIMEOUT_MS = 60_000
@@ -68,7 +68,11 @@ export function sql(command: Command): void {
     .option('-f, --file <path>', 'read the statements from a file')
     .option('-e, --exit', 'end each query after the last existing record')
     .addOption(
-      new Option('-o, --output <format>', 'default: table in a terminal, otherwise jsonl').choices(['table', 'jsonl']),
+      new Option('-o, --output <format>', 'default: table in a terminal, otherwise jsonl').choices([
+        'table',
+        'jsonl',
+        'csv',
+      ]),
     )
     .option('--unmask', 'show tagged fields. It needs ALTER_CONFIGS for the topic name _unmask.TOPIC')
     .option('-y, --yes', 'do not ask before `drop ... delete topic`')
@@ -232,7 +236,7 @@ async function print(
     const isDeclared = inspection.type === 'streams' || inspection.type === 'tables'
     if (rows.length === 0 && inspection.type !== 'plan' && inspection.type !== 'source')
       note(`there are no ${inspection.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`)
-    await rowWriter(isHumanReadable(options))(rows)
+    await rowWriter(formatOf(options))(rows)
     if (inspection.type === 'plan') await printTopology(inspection.topology, options)
   } else if (statement.type === 'drop') note(`dropped ${statement.name.text}`)
 }
@@ -249,12 +253,14 @@ async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
   }
   const { rows = [] } = entity
   if (rows.length === 0 && !entity['@type'].endsWith('Description')) note('there are none')
-  await rowWriter(isHumanReadable(options))(rows as JsonObject[])
+  await rowWriter(formatOf(options))(rows as JsonObject[])
   if (entity['@type'] === 'queryDescription') await printTopology(entity.queryDescription.topology, options)
 }
 
 async function printTopology(topology: string, options: SqlOptions): Promise<void> {
-  await (isHumanReadable(options) ? writeOut(Buffer.from(`\n${topology}`)) : rowWriter(false)([{ topology }]))
+  await (isHumanReadable(options)
+    ? writeOut(Buffer.from(`\n${topology}`))
+    : rowWriter(formatOf(options))([{ topology }]))
 }
 
 /** Returns a callback that prints the masking notice once per topic. */
@@ -268,8 +274,12 @@ function maskNotes(): (topic: string, mask: Mask) => void {
   }
 }
 
-function isHumanReadable({ output }: SqlOptions): boolean {
-  return (output ?? (process.stdout.isTTY ? 'table' : 'jsonl')) === 'table'
+function formatOf({ output }: SqlOptions): RowFormat {
+  return output ?? (process.stdout.isTTY ? 'table' : 'jsonl')
+}
+
+function isHumanReadable(options: SqlOptions): boolean {
+  return formatOf(options) === 'table'
 }
 
 async function show(query: Query, options: SqlOptions, signal: AbortSignal): Promise<void> {
@@ -292,7 +302,9 @@ async function show(query: Query, options: SqlOptions, signal: AbortSignal): Pro
       },
     )
   }
-  const { add, caughtUp } = changelogView(rowWriter(isTable), query)
+  const columns = query.columns.map(({ name }) => name)
+  if (query.kind === 'table' && (!exit || query.table === null)) columns.push('_deleted')
+  const { add, caughtUp } = changelogView(rowWriter(formatOf(options), columns), query)
   const view: View = {
     add,
     caughtUp: async (progress) => {
