@@ -170,6 +170,7 @@ const INSTALLERS = {
   'npm-asyncapi': (): void => npm('npm-asyncapi'),
   'npm-confluent': (): void => confluentClient(),
   'npm-frameworks': (): void => npm('npm-frameworks'),
+  'npm-datasets': (): void => npm('npm-datasets'),
   'npm-ksqldb': (): void => npm('npm-ksqldb'),
   'npm-mcp': (): void => npm('npm-mcp'),
   'npm-functions': (): void => npm('npm-functions'),

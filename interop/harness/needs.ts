@@ -87,6 +87,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'registry/contracts': ['npm-schemas', 'python-rules', 'vault', 'kcat'],
   'registry/karapace': [],
   'sql/clients': ['npm-ksqldb', 'python-ksqldb'],
+  'sql/datasets': ['npm-datasets'],
   'sql/kills': [],
   'sql/tutorials': [],
   'security/acls': ['kafka'],
