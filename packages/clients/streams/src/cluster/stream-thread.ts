@@ -69,6 +69,8 @@ const POLL_INTERVAL_MS = 20
 /** The least time between two flushes of the record cache without a commit, in ms. */
 const IDLE_FLUSH_MS = 100
 const DEFAULT_IDLE_TIMEOUT_MS = 60_000
+/** One watermark can close the windows of a whole backlog. Emitting them at once could time out every transaction. */
+const MAX_FINAL_RESULTS_PER_COMMIT = 10_000
 
 /** One group member and its tasks. `#mutex` serializes processing, commits and assignment changes. */
 export class StreamThread {
@@ -331,7 +333,8 @@ export class StreamThread {
     await done
   }
 
-  async #advanceWatermarks(): Promise<void> {
+  /** Resolves to false if results may be left for the next commit. */
+  async #advanceWatermarks(): Promise<boolean> {
     let results = 0
     const pause = async (): Promise<void> => {
       this.#options.mayProcess?.()
@@ -343,13 +346,14 @@ export class StreamThread {
     for (const active of this.tasks.values()) {
       active.task.start()
       active.collectWatermarks(this.#consumer)
-      await active.task.advanceWatermarks(pause)
+      await active.task.advanceWatermarks(pause, () => results >= MAX_FINAL_RESULTS_PER_COMMIT)
     }
+    return results < MAX_FINAL_RESULTS_PER_COMMIT
   }
 
   /** Flushes the output of all tasks, then commits their offsets. */
   async #commit(isLast = false): Promise<void> {
-    if (this.#progress !== undefined) await this.#advanceWatermarks()
+    const isEmitted = this.#progress === undefined || (await this.#advanceWatermarks())
     for (const { task } of this.tasks.values()) await task.drain()
     // Lost tasks have not released their share of the cache.
     this.#cache.bytes = 0
@@ -359,7 +363,7 @@ export class StreamThread {
     if (this.#transaction === null) await this.#recordCollector.flush(null)
     for (const { task } of this.tasks.values()) await task.settle()
     await this.#recordCollector.flush(this.#transaction)
-    this.#nextCommitAt = this.#clock.monotonic() + this.#options.commitIntervalMs
+    this.#nextCommitAt = this.#clock.monotonic() + (isEmitted ? this.#options.commitIntervalMs : 0)
     const tasks = [...this.tasks.values()]
     const offsets = tasks.flatMap((task) => task.uncommitted(this.#consumer))
     if (this.#transaction !== null) {

@@ -1,6 +1,7 @@
 import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { StateStore } from '../state/store.ts'
+import type { Emission } from '../watermarks/watermark.ts'
 import type { Windowed } from '../windows.ts'
 
 interface FinalResult {
@@ -35,13 +36,13 @@ export function emitFinal(
     // the store is restored.
     allowExpiry(store, -1)
     context.offsetMetadata.onCommit(() => allowExpiry(store, context.offsetMetadata.get(storeName) ?? -1))
-    function* emitClosed(time: number, { headers, origin }: Pick<StreamRecord, 'headers' | 'origin'>): Iterable<void> {
+    function* emitClosed(time: number, { headers, origin }: Pick<StreamRecord, 'headers' | 'origin'>): Emission {
       const closeTime = time - graceMs
       const last = context.offsetMetadata.get(storeName) ?? -1
       if (closeTime <= last) return
       for (const { key, value, timestamp } of findClosed(store, last, closeTime)) {
         context.forward({ key, value: { newValue: value, oldValue: null }, timestamp, headers, origin })
-        yield
+        yield false
       }
       context.offsetMetadata.set(storeName, closeTime)
     }

@@ -154,8 +154,11 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
     // Both sides share the store, so one of them emits for both.
     if (isLeft) {
       watermark?.onAdvance(function* (time) {
-        for (const one of unmatched!.takeClosedAt(time))
-          yield emitUnmatched({ ...one, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }, one.isLeft, one.value)
+        for (const closed of unmatched!.takeClosedAt(time)) {
+          for (const one of closed)
+            emitUnmatched({ ...one, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }, one.isLeft, one.value)
+          yield true
+        }
       })
     }
     const usesStreamTime = unmatched !== null && watermark === undefined

@@ -24,7 +24,10 @@ export function suppress<K, V>(
     const watermark = context.watermarkOf(store)
     watermark?.onAdvance(function* (now) {
       const dueTime = now - waitMs - (window?.isEndInclusive === true ? 1 : 0)
-      for (const result of buffer.takeWhile((time) => time <= dueTime)) yield emit(result)
+      for (const result of buffer.takeWhile((time) => time <= dueTime)) {
+        emit(result)
+        yield true
+      }
     })
     return (record) => {
       const change = record as StreamRecord<K, Change<V>>

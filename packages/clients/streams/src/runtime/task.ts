@@ -232,13 +232,17 @@ export class Task {
     }
   }
 
-  /** Emits the results that the watermarks have made final, and awaits `pause` after each. Rejects like `drain`. */
-  async advanceWatermarks(pause: () => Awaitable<void>): Promise<void> {
+  /**
+   * Emits the results that the watermarks have made final, and awaits `pause` after each. Once `isOverBudget` returns
+   * true, it leaves the rest to the next call. Rejects like `drain`.
+   */
+  async advanceWatermarks(pause: () => Awaitable<void>, isOverBudget?: () => boolean): Promise<void> {
     await this.drain()
     for (const results of this.watermarks!.advance()) {
-      for (const _ of results) {
+      for (const isConsistent of results) {
         if (this.isFull) await this.finishCalls()
         await pause()
+        if (isConsistent && isOverBudget?.() === true) return await this.drain()
       }
       await this.drain()
     }

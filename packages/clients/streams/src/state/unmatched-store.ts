@@ -75,16 +75,16 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   takeClosed(isLeft: boolean, now: number): Unmatched<K>[] {
     const ownWait = isLeft ? this.#waitMs.left : this.#waitMs.right
     if (this.#minTimestamp !== null && this.#minTimestamp + ownWait >= this.newestTime) return []
-    return [...this.#takeClosedBefore(Infinity, now)]
+    return [...this.#takeClosedBefore(Infinity, now)].flat()
   }
 
   /** Like `takeClosed`, for an application with watermarks. */
-  takeClosedAt(watermark: number): Iterable<Unmatched<K>> {
+  takeClosedAt(watermark: number): Iterable<Unmatched<K>[]> {
     this.newestTime = watermark
     return this.#takeClosedBefore(watermark - Math.min(this.#waitMs.left, this.#waitMs.right), watermark)
   }
 
-  *#takeClosedBefore(limit: number, now: number): Iterable<Unmatched<K>> {
+  *#takeClosedBefore(limit: number, now: number): Iterable<Unmatched<K>[]> {
     this.#minTimestamp = null
     const open = { left: false, right: false }
     let firstKept: string | null = null
@@ -101,11 +101,15 @@ export class UnmatchedStore<K, L, R> implements StateStore {
       }
       const codec = side === 'left' ? this.#leftCodec : this.#rightCodec
       const key = codec.decodeKey(bytes.subarray(KEY_PREFIX_BYTES))
-      for (const value of decodeList(values)) {
-        yield { isLeft: side === 'left', key, value: codec.decodeValue(value.subarray(1)), timestamp }
-      }
+      const closed = decodeList(values).map((value) => ({
+        isLeft: side === 'left',
+        key,
+        value: codec.decodeValue(value.subarray(1)),
+        timestamp,
+      }))
       this.#set(id, null, now)
-      this.#minId = id
+      this.#minId = firstKept ?? id
+      yield closed
     }
     this.#minId = firstKept ?? this.#minId
   }

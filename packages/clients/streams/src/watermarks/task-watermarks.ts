@@ -3,7 +3,7 @@ import type { OffsetMetadata } from '../runtime/offset-metadata.ts'
 import type { Topology, TopologyNode } from '../topology/topology.ts'
 import { PARTITION_TIME_HEADER, readTimeHeader, withTimeHeader } from './headers.ts'
 import { combineWatermarks, type Lineage } from './lineage.ts'
-import { Watermark } from './watermark.ts'
+import { type Emission, Watermark } from './watermark.ts'
 
 /** The name of an input's watermark in the task's offset metadata. */
 export const watermarkKey = (topic: string): string => `watermark:${topic}`
@@ -25,6 +25,8 @@ export class TaskWatermarks {
   readonly #stores = new Map<string, Watermark>()
   /** By source topic, the metadata names of its partition times. In a self-join, each side has its own. */
   readonly #partitionTimeKeys = new Map<string, string[]>()
+  /** By input, the watermarks whose results may not all be emitted yet. Downstream tasks must not see them. */
+  readonly #targets = new Map<string, number>()
   #isActive = false
 
   constructor(topology: Topology, settings: WatermarkSettings, metadata: OffsetMetadata) {
@@ -43,20 +45,21 @@ export class TaskWatermarks {
   }
 
   ofTopic(topic: string): number {
-    return this.#metadata.get(watermarkKey(topic)) ?? -1
+    return this.#targets.get(topic) ?? this.#metadata.get(watermarkKey(topic)) ?? -1
   }
 
   /** Takes effect with the next `advance`. */
   raise(topic: string, time: number): void {
-    if (time > this.ofTopic(topic)) this.#metadata.set(watermarkKey(topic), time)
+    if (time > this.ofTopic(topic)) this.#targets.set(topic, time)
   }
 
   /** Yields the work of each store in turn. All earlier records must have reached a store before its work starts. */
-  *advance(): Iterable<Iterable<void>> {
+  *advance(): Iterable<Emission> {
     this.#isActive = true
     for (const [topic, keys] of this.#partitionTimeKeys)
       this.raise(topic, Math.min(...keys.map((key) => this.#metadata.get(key) ?? -1)))
     for (const [name, watermark] of this.#stores) yield watermark.advance(this.#timeOfStore(name))
+    for (const [topic, time] of this.#targets) this.#metadata.set(watermarkKey(topic), time)
   }
 
   /** Returns a function that sets `Origin.partitionTime` for the output of a step, or null if the step leaves it. */

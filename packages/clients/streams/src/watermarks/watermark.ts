@@ -1,20 +1,27 @@
 import type { StreamRecord } from '../record.ts'
 
+/**
+ * Forwards the results that have become final, and yields in between so that the task can pause. Where it yields true,
+ * its state is consistent: the task may abandon it, commit, and start it again.
+ */
+export type Emission = Iterable<boolean>
+
 /** The event time that all partitions upstream of a store have reached. */
 export class Watermark {
   /** In ms since the epoch. -1 while unknown. */
   time = -1
-  readonly #emitters: ((time: number) => Iterable<void>)[] = []
+  #emittedTime = -1
+  readonly #emitters: ((time: number) => Emission)[] = []
 
-  /** `emit` forwards the results that have become final. It yields after each, so that the task can pause. */
-  onAdvance(emit: (time: number) => Iterable<void>): void {
+  onAdvance(emit: (time: number) => Emission): void {
     this.#emitters.push(emit)
   }
 
-  *advance(time: number): Iterable<void> {
-    if (time <= this.time) return
-    this.time = time
-    for (const emit of this.#emitters) yield* emit(time)
+  *advance(time: number): Emission {
+    this.time = Math.max(this.time, time)
+    if (this.time === this.#emittedTime) return
+    for (const emit of this.#emitters) yield* emit(this.time)
+    this.#emittedTime = this.time
   }
 }
 

@@ -1,7 +1,7 @@
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { KafkaStreams, StreamsBuilder, TimeWindows } from '../index.ts'
+import { KafkaStreams, StreamsBuilder, TimeWindows, untilWindowCloses } from '../index.ts'
 import { Idleness } from './idleness.ts'
 import { Lineage } from './lineage.ts'
 
@@ -47,6 +47,42 @@ it('rolls up final results across a repartition and a restart, with the record c
   // With timestamps from 1970, retention would delete the open windows.
   const recent = await kafka.admin().offsets.list(['rollup-totals-changelog'], Date.now() - 3_600_000)
   expect(recent.some(({ timestamp }) => timestamp !== null)).toBe(true)
+}, 60_000)
+
+it('spreads a burst of final results over several transactions', async () => {
+  const server = await startKafka({
+    topics: [{ name: 'clicks', partitions: 2 }, 'counts'],
+    config: { 'log.retention.ms': '-1' },
+  })
+  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  onTestFinished(() => kafka.close().then(() => server.stop()))
+  const builder = new StreamsBuilder()
+  let emitted = 0
+  builder
+    .stream('clicks')
+    .groupBy(() => 'all')
+    .windowedBy(new TimeWindows({ sizeMs: 1 }))
+    .count()
+    .suppress(untilWindowCloses())
+    .toStream()
+    .peek(() => void emitted++)
+    .to('counts')
+  const options = { kafka, applicationId: 'burst', processingGuarantee: 'exactly_once_v2', watermarks: {} } as const
+  await using streams = new KafkaStreams(builder.build(), options)
+  void streams.run()
+  const { signal } = new AbortController()
+  const windows = 12_000
+  await kafka.producer().sendBatch(
+    'clicks',
+    Array.from({ length: windows + 1 }, (_, timestamp) => ({ partition: 0, value: '1', timestamp })),
+  )
+  await streams.caughtUp(signal, 'records')
+  await kafka.producer().send('clicks', { partition: 1, value: '1', timestamp: windows })
+  await streams.caughtUp(signal, 'watermarks')
+  expect(emitted).toBe(windows)
+  const markers = async (): Promise<number> =>
+    (await kafka.admin().offsets.list(['counts'], 'end'))[0]!.offset - windows
+  await expect.poll(markers).toBeGreaterThan(1)
 }, 60_000)
 
 it('gives silent partitions a whole timeout to resume, and never moves them past an active one', () => {
