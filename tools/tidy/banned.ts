@@ -76,6 +76,7 @@ const exempt: Readonly<Record<string, string>> = {
   'packages/core/protocol/src/compression/zlib.ts': 'zlib, synchronous: a pure function of its input',
   'packages/clients/client/src/kafkajs/environment.ts': 'programs written for KafkaJS expect its log on the console',
   'packages/clients/schema/src/encryption/environment.ts': 'only clients encrypt, and keys must be really random',
+  'packages/clients/sql/src/functions/md5.ts': 'a digest is deterministic',
   'packages/clients/schema/src/contract/event-loop.ts': 'serdes have no timers, and expensive rules must yield',
   'packages/core/base/src/dates/time-zone.ts': 'only Intl has the rules of time zones',
   'packages/clients/streams/src/cluster/threads.ts': 'only programs with `numStreamThreads` start worker threads',

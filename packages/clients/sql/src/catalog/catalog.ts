@@ -16,6 +16,8 @@ export interface PersistentQuery {
   readonly applicationId: string
   /** The initial position in the first source. */
   readonly start: Start
+  /** The version of the expression semantics and generated column names. Default: 1. */
+  readonly dialect?: number
   /** True if its author was allowed to copy classified fields. */
   readonly unmask: boolean
   /** The settings in effect when the query was created. Undefined selects the default. */

@@ -5,6 +5,7 @@ import { isControlTopic } from '@ottla/base/system-topics'
 import { fetchControlResources } from '@ottla/client/internal'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { writerFor } from '../formats/writer.ts'
+import { DIALECT } from '../functions/legacy.ts'
 import {
   type Create,
   type Drop,
@@ -197,6 +198,7 @@ async function buildQuery(
     ...parts,
     applicationId,
     start: select.start ?? environment.start ?? 'beginning',
+    dialect: DIALECT,
     unmask: environment.unmask === true,
     ...(commitIntervalMs !== undefined && { commitIntervalMs }),
     ...(cacheBytes !== undefined && { cacheBytes }),

@@ -1,7 +1,7 @@
 /** Builds the source that a `create` statement declares. */
 import type { RegistryClient } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
-import { latestSchema, SCHEMA_TYPES } from '../formats/schemas.ts'
+import { inferType, SCHEMA_TYPES } from '../formats/schemas.ts'
 import { type Create, declaredName } from '../language/syntax.ts'
 import type { QueryPlan } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
@@ -28,20 +28,28 @@ export async function declareSource(create: Create, statement: string, registry:
   const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
   const value = parseEncoding(properties, 'VALUE', null)
   const inferColumns = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
-    if (SCHEMA_TYPES[encoding.format] === undefined || create.columns.some((one) => one.role === role)) return []
-    const type = (await latestSchema(registry, `${topic}-${role}`, encoding))?.type
-    if (type === undefined) return []
+    const hasColumns = create.columns.some((one) => one.role === role)
+    const isPinned = encoding.schemaId !== undefined
+    if (hasColumns && isPinned)
+      throw new SqlError(
+        `${role.toUpperCase()}_SCHEMA_ID defines the ${role} columns, so the statement cannot list them`,
+      )
+    if (SCHEMA_TYPES[encoding.format] === undefined || hasColumns) return []
+    const type = await inferType(registry, `${topic}-${role}`, encoding)
+    if (type === null) return []
     const isUnwrapped =
       role === 'key' ? encoding.format !== 'PROTOBUF' : properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'
-    const upper = upperCaseFields(type)
-    if (isInexact(upper)) {
-      const name = upper.kind === 'STRUCT' ? upper.fields.find((field) => isInexact(field.type))!.name : `the ${role}`
+    // As in ksqlDB, a schema id preserves the case of the names.
+    const inferred = isPinned ? type : upperCaseFields(type)
+    if (isInexact(inferred)) {
+      const name =
+        inferred.kind === 'STRUCT' ? inferred.fields.find((field) => isInexact(field.type))!.name : `the ${role}`
       throw new SqlError(
         `the schema of ${topic} gives ${name} no single, finite type. List the columns in the statement`,
       )
     }
-    if (!isUnwrapped && upper.kind === 'STRUCT') return upper.fields.map((field) => ({ ...field, role }))
-    if (isUnwrapped) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type: upper, role }]
+    if (!isUnwrapped && inferred.kind === 'STRUCT') return inferred.fields.map((field) => ({ ...field, role }))
+    if (isUnwrapped) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type: inferred, role }]
     throw new SqlError(`the schema of ${topic} has no fields. Add wrap_single_value = false`)
   }
   const columns = [...(await inferColumns('key', key)), ...create.columns, ...(await inferColumns('value', value))]

@@ -64,7 +64,7 @@ export async function inspectCatalog(
   if (what === 'streams' || what === 'tables')
     return { type: what, sources: [...catalog.sources.values()].filter(({ kind }) => `${kind}s` === what) }
   if (what === 'functions') {
-    const all = { SCALAR: functionNames, AGGREGATE: aggregateNames, TABLE: ['explode'] }
+    const all = { SCALAR: functionNames, AGGREGATE: aggregateNames, TABLE: ['cube_explode', 'explode'] }
     const functions = (['SCALAR', 'AGGREGATE', 'TABLE'] as const).flatMap((type) =>
       all[type].map((name) => ({ name: name.toUpperCase(), type })),
     )

@@ -1,24 +1,32 @@
 /** Parses the `with (...)` clause. Unknown properties are errors. */
+
 import { SqlError } from '../errors.ts'
 import { KAFKA_TYPES } from '../formats/plain.ts'
+import { plainProtobuf } from '../formats/protobuf.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { datePattern } from '../functions/time-patterns.ts'
 import { Cursor } from '../language/cursor.ts'
 import { duration } from '../language/durations.ts'
 import type { Properties } from '../language/syntax.ts'
-import { findByName, type SqlType, typeText } from '../types/type.ts'
-import type { Column, Encoding, Source } from './source.ts'
+import { findByName, isNested, type SqlType, typeText } from '../types/type.ts'
+import type { Column, Encoding, Format, Source } from './source.ts'
 
-const FORMATS = ['KAFKA', 'JSON', 'JSON_SR', 'AVRO', 'PROTOBUF', 'DELIMITED', 'NONE'] as const
+const FORMATS = ['KAFKA', 'JSON', 'JSON_SR', 'AVRO', 'PROTOBUF', 'PROTOBUF_NOSR', 'DELIMITED', 'NONE'] as const
 const COMMON_PROPERTIES =
   `KAFKA_TOPIC PARTITIONS REPLICAS RETENTION_MS CLEANUP_POLICY FORMAT KEY_FORMAT VALUE_FORMAT KEY_DELIMITER
-  VALUE_DELIMITER WRAP_SINGLE_VALUE KEY_SCHEMA_FULL_NAME VALUE_SCHEMA_FULL_NAME VALUE_AVRO_SCHEMA_FULL_NAME TIMESTAMP TIMESTAMP_FORMAT`.split(
-    /\s+/,
-  )
+  VALUE_DELIMITER WRAP_SINGLE_VALUE KEY_SCHEMA_FULL_NAME VALUE_SCHEMA_FULL_NAME VALUE_AVRO_SCHEMA_FULL_NAME TIMESTAMP
+  TIMESTAMP_FORMAT KEY_SCHEMA_ID VALUE_SCHEMA_ID KEY_PROTOBUF_NULLABLE_REPRESENTATION
+  VALUE_PROTOBUF_NULLABLE_REPRESENTATION`.split(/\s+/)
 const ALLOWED_PROPERTIES = {
   declaration: [...COMMON_PROPERTIES, 'WINDOW_TYPE', 'WINDOW_SIZE'],
   query: COMMON_PROPERTIES,
   insert: ['QUERY_ID'],
+}
+const IMPLIED_WRAPPING: Partial<Record<Format, string>> = {
+  KAFKA: 'false',
+  DELIMITED: 'false',
+  PROTOBUF: 'true',
+  PROTOBUF_NOSR: 'true',
 }
 const DELIMITERS: Readonly<Record<string, string>> = { TAB: '\t', SPACE: ' ' }
 
@@ -56,7 +64,31 @@ export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inh
   const schemaName = properties[`${part}_SCHEMA_FULL_NAME`] ?? properties[`${part}_AVRO_SCHEMA_FULL_NAME`]
   if (schemaName !== undefined && format !== 'AVRO' && format !== 'PROTOBUF')
     throw new SqlError(`${part}_SCHEMA_FULL_NAME is for AVRO and PROTOBUF`)
-  return { format, ...(delimiter !== undefined && { delimiter }), ...(schemaName !== undefined && { schemaName }) }
+  const schemaId = integerProperty(properties, `${part}_SCHEMA_ID`, 1)
+  if (schemaId !== undefined && SCHEMA_TYPES[format] === undefined)
+    throw new SqlError(`${part}_SCHEMA_ID is for AVRO, PROTOBUF and JSON_SR`)
+  return {
+    format,
+    ...(delimiter !== undefined && { delimiter }),
+    ...(schemaName !== undefined && { schemaName }),
+    ...(schemaId !== undefined && { schemaId }),
+    ...parseNulls(properties, part, format, inherited),
+  }
+}
+
+function parseNulls(
+  properties: Properties,
+  part: 'KEY' | 'VALUE',
+  format: Format,
+  inherited: Encoding | null,
+): Pick<Encoding, 'nulls'> {
+  const name = `${part}_PROTOBUF_NULLABLE_REPRESENTATION`
+  const nulls = properties[name]?.toLowerCase()
+  const isProtobuf = format === 'PROTOBUF' || format === 'PROTOBUF_NOSR'
+  if (isProtobuf && (nulls === 'optional' || nulls === 'wrapper')) return { nulls }
+  if (nulls !== undefined) throw new SqlError(`${name} is OPTIONAL or WRAPPER, and is for PROTOBUF and PROTOBUF_NOSR`)
+  if (format === inherited?.format) return inherited.nulls === undefined ? {} : { nulls: inherited.nulls }
+  return isProtobuf ? { nulls: 'lost' } : {}
 }
 
 /** Checks that the format can store the columns. As in ksqlDB, a single key column is stored unwrapped. */
@@ -69,12 +101,14 @@ export function resolveEncoding(
   const { format } = encoding
   const wraps = part === 'VALUE' ? properties['WRAP_SINGLE_VALUE']?.toLowerCase() : undefined
   const canUnwrap = columns.length === 1 && ['JSON', 'JSON_SR', 'AVRO'].includes(format)
-  if (wraps !== undefined && !(canUnwrap && ['true', 'false'].includes(wraps)))
+  const isImplied = columns.length === 1 && wraps === IMPLIED_WRAPPING[format]
+  if (wraps !== undefined && !isImplied && !(canUnwrap && ['true', 'false'].includes(wraps)))
     throw new SqlError(
-      'WRAP_SINGLE_VALUE must be true or false, and requires a single value column in JSON, JSON_SR or AVRO',
+      'WRAP_SINGLE_VALUE must be true or false, and requires a single value column. Only JSON, JSON_SR and AVRO support both settings',
     )
   if (format === 'AUTO') return encoding
   checkStorable(format, part, columns)
+  if (format === 'PROTOBUF_NOSR') plainProtobuf(encoding, columns)
   return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
 }
 
@@ -83,12 +117,11 @@ function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', column
   if (columns.length > (format === 'NONE' ? 0 : format === 'KAFKA' ? 1 : Number.POSITIVE_INFINITY))
     throw new SqlError(`the format ${format} cannot store ${columns.map(({ name }) => name).join(' and ')}. ${advice}`)
   for (const { name, type } of columns) {
-    const isNested = 'item' in type || type.kind === 'STRUCT'
-    if (SCHEMA_TYPES[format] !== undefined && isInexact(type))
+    if ((SCHEMA_TYPES[format] !== undefined || format === 'PROTOBUF_NOSR') && isInexact(type))
       throw new SqlError(
         `the format ${format} needs the exact type of ${name}. Give it one, for example with cast(${name} as double)`,
       )
-    if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested)
+    if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested(type))
       throw new SqlError(`the format ${format} cannot store ${name} ${typeText(type)}. ${advice}`)
   }
 }

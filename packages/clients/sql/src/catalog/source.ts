@@ -2,7 +2,16 @@ import { SqlError } from '../errors.ts'
 import type { ColumnDefinition, SourceKind } from '../language/syntax.ts'
 
 /** `AUTO`, for undeclared topics, detects JSON, a schema id or plain data in each record. */
-export type Format = 'KAFKA' | 'JSON' | 'JSON_SR' | 'AVRO' | 'PROTOBUF' | 'DELIMITED' | 'NONE' | 'AUTO'
+export type Format =
+  | 'KAFKA'
+  | 'JSON'
+  | 'JSON_SR'
+  | 'AVRO'
+  | 'PROTOBUF'
+  | 'PROTOBUF_NOSR'
+  | 'DELIMITED'
+  | 'NONE'
+  | 'AUTO'
 
 export type Column = ColumnDefinition
 
@@ -15,6 +24,10 @@ export interface Encoding {
   readonly isUnwrapped?: boolean
   /** The full name of the Avro record or the Protobuf message. */
   readonly schemaName?: string
+  /** The registry id of the schema to write with. Default: the latest version of the subject, or a generated schema. */
+  readonly schemaId?: number
+  /** How a generated Protobuf schema represents null. Absent in declarations that predate support for wrappers. */
+  readonly nulls?: 'lost' | 'optional' | 'wrapper'
 }
 
 /** A stream or a table. It is plain JSON. */

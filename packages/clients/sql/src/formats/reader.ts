@@ -1,4 +1,5 @@
 /** Converts a source's records to rows. */
+
 import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
 import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
@@ -11,6 +12,7 @@ import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
 import { BIGINT } from '../types/type.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
+import { plainProtobuf, unwrapperFor } from './protobuf.ts'
 import { windowSuffixBytes } from './writer.ts'
 
 /**
@@ -98,9 +100,12 @@ async function readColumns(
   const all = (values: readonly Value[]): JsonObject =>
     Object.fromEntries(columns.map(({ name, type }, at) => [name, coerce(values[at]!, type, name)]))
   const maskedRow = (): JsonObject => all(columns.map(() => MASKED))
-  if (format === 'KAFKA' || format === 'DELIMITED') {
+  const unwrap = unwrapperFor(source[part])
+  if (format === 'KAFKA' || format === 'DELIMITED' || format === 'PROTOBUF_NOSR') {
     // These formats have no field names, so any tag masks all columns.
     if (await reader.isMasked(source.topic, bytes, headers, part)) return maskedRow()
+    if (format === 'PROTOBUF_NOSR')
+      return coerceFields(plainProtobuf(source[part], columns).decode(bytes), columns, '', unwrap)
     return all(
       format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
     )
@@ -109,7 +114,7 @@ async function readColumns(
   if (value === null || value === MASKED) return value && maskedRow()
   if (isUnwrapped === true) return all([value])
   if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
-  return coerceFields(value, columns)
+  return coerceFields(value, columns, '', unwrap)
 }
 
 function headerValue({ header }: Column, headers: RecordHeaders): Value {

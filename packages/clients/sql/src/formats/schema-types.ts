@@ -7,6 +7,7 @@ import { withSqlErrors } from '../functions/numbers.ts'
 import { arrayOf, mapOf, type SqlType, structOf } from '../types/type.ts'
 
 const MAX_TYPES = 10_000
+const WRAPPER_NAME = /^google\.protobuf\.(?:Bool|Bytes|Double|Float|String|U?Int(?:32|64))Value$/
 const AVRO_NAME = 'io.confluent.ksql.avro_schemas.KsqlDataSourceSchema'
 
 const SQL_KINDS = {
@@ -36,13 +37,46 @@ const CONNECT_SCHEMAS: Readonly<Record<string, Schema>> = {
   TIMESTAMP: { type: 'int64', name: LogicalType.timestamp },
 }
 
-/** Unions and recursive references have the type `ANY`. Throws SqlError if the schema is too large. */
-export function typeOfSchema({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>): SqlType {
-  return withSqlErrors(() => {
-    if (isAvro(schema)) return sqlType(mapping.fromAvro(schema.type, MAX_TYPES))
-    if (isProtobuf(schema)) return sqlType(mapping.fromProtobuf(schema.parsed, message!, MAX_TYPES))
-    return sqlType(mapping.fromJsonSchema((schema as JsonSchema).document, MAX_TYPES), true)
-  })
+export type SchemaRoot = Pick<Framed, 'known' | 'message'>
+
+/**
+ * The type of decoded values. Unions and recursive references are `ANY`. Throws SqlError if the schema is too large.
+ */
+export function typeOfSchema(root: SchemaRoot): SqlType {
+  return withSqlErrors(() => sqlType(dataTypeOf(root), root.known.schemaType === 'JSON'))
+}
+
+/** The type that a declaration infers. Unlike in `typeOfSchema`, entry lists are maps and wrappers are primitives. */
+export function declaredTypeOf(root: SchemaRoot): SqlType {
+  return withSqlErrors(() => sqlType(collapse(dataTypeOf(root)), root.known.schemaType === 'JSON'))
+}
+
+function dataTypeOf({ known: { schema }, message }: SchemaRoot): mapping.DataType {
+  if (isAvro(schema)) return mapping.fromAvro(schema.type, MAX_TYPES)
+  if (isProtobuf(schema)) return mapping.fromProtobuf(schema.parsed, message!, MAX_TYPES)
+  return mapping.fromJsonSchema((schema as JsonSchema).document, MAX_TYPES)
+}
+
+function collapse(type: mapping.DataType): mapping.DataType {
+  if (type.kind === 'struct')
+    return { ...type, fields: type.fields.map((field) => ({ ...field, type: collapseChild(field.type) })) }
+  if (type.kind === 'map') return { ...type, values: collapseChild(type.values) }
+  if (type.kind !== 'array') return type
+  const items = collapseChild(type.items)
+  const entry = type.isMap && items.kind === 'struct' ? entryOf(items.fields) : null
+  return entry === null ? { ...type, items } : { kind: 'map', keys: entry.key.type, values: entry.value.type }
+}
+
+function collapseChild(type: mapping.DataType): mapping.DataType {
+  const isWrapper =
+    type.kind === 'struct' && type.fields.length === 1 && WRAPPER_NAME.test(type.annotations?.name ?? '')
+  return isWrapper ? type.fields[0]!.type : collapse(type)
+}
+
+/** The two fields of a map entry, or null for any other struct. */
+export function entryOf<F extends { readonly name: string }>(fields: readonly F[]): { key: F; value: F } | null {
+  const [key, value] = fields
+  return fields.length === 2 && key?.name === 'key' && value?.name === 'value' ? { key, value } : null
 }
 
 /** The type of a JSON Schema, with `ANY` for everything that it does not declare inline. */
@@ -63,14 +97,14 @@ function sqlType(type: mapping.DataType, isJson = false): SqlType {
 }
 
 /** The schema to register for a type. Names and optional fields are ksqlDB's, so that its consumers keep working. */
-export function schemaText(type: SqlType, { format, schemaName }: Encoding): string {
+export function schemaText(type: SqlType, { format, schemaName, nulls = 'lost' }: Encoding): string {
   if (format === 'JSON_SR')
     return JSON.stringify(mapping.toJsonSchema(connectSchema(type, null), { decimals: 'NUMERIC' }))
   const paths = new Set<string>()
   let structs = 0
   const nameOf = (path: string): string => {
     structs++
-    if (format === 'PROTOBUF') return (structs === 1 ? schemaName : null) ?? `ConnectDefault${structs}`
+    if (format !== 'AVRO') return (structs === 1 ? schemaName : null) ?? `ConnectDefault${structs}`
     // The columns A_B and A->B have the same path.
     while (paths.has(path)) path += '_'
     paths.add(path)
@@ -78,7 +112,7 @@ export function schemaText(type: SqlType, { format, schemaName }: Encoding): str
   }
   const schema = connectSchema(type, nameOf)
   if (format === 'AVRO') return mapping.toAvroSchema(schema, { hasMetadata: false })
-  return withSqlErrors(() => mapping.toProtobufSchema(schema, { nulls: 'lost', hasNativeMaps: true }).text)
+  return withSqlErrors(() => mapping.toProtobufSchema(schema, { nulls, hasNativeMaps: true }).text)
 }
 
 /** `nameOf` names each struct, outermost first. */

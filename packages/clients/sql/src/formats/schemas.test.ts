@@ -2,7 +2,7 @@ import { Kafka } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, expect, it } from 'vitest'
-import { Script } from '../script.test-support.ts'
+import { recordsOf, Script } from '../script.test-support.ts'
 import { typeText } from '../types/type.ts'
 import { latestSchema } from './schemas.ts'
 
@@ -108,3 +108,96 @@ it('gives structs with the same path different Avro names', async () => {
     insert into s (a_b) values (struct(y := 1)); select a_b->y from s`)
   expect(rows).toEqual([{ Y: 1 }])
 })
+
+const avroRow = (...fields: object[]): string => JSON.stringify({ type: 'record', name: 'Row', fields })
+const avroMap = (keyType: string): string => {
+  const fields = [
+    { name: 'key', type: ['null', keyType] },
+    { name: 'value', type: ['null', 'int'] },
+  ]
+  return avroRow({
+    name: 'c',
+    type: { type: 'array', items: { type: 'record', name: 'Entry', 'connect.internal.type': 'MapEntry', fields } },
+  })
+}
+const protoRow = (body: string): string =>
+  `syntax = "proto3"; import "google/protobuf/wrappers.proto"; message Row { ${body} }`
+const PROTO_MAP = protoRow('repeated PairEntry c = 1; message PairEntry { string key = 1; int32 value = 2; }')
+const hexValues = async (topic: string): Promise<string[]> =>
+  (await recordsOf(kafka, topic)).map(({ value }) => value!.toString('hex'))
+
+it.each([
+  ['avro-entries', 'AVRO', avroMap('string'), "map('a' := 7)", { a: 7 }, '02020261020e00'],
+  ['defaults', 'AVRO', avroRow({ name: 'c', type: 'int', default: 7 }), 'null', 7, '0e'],
+  ['int-keys', 'AVRO', avroMap('int'), 'map(3 := 7)', { 3: 7 }, '020206020e00'],
+  ['proto-entries', 'PROTOBUF', PROTO_MAP, "map('a' := 7)", { a: 7 }, '000a050a01611007'],
+  ['wrapped-string', 'PROTOBUF', protoRow('google.protobuf.StringValue c = 1;'), "'a'", 'a', '000a030a0161'],
+  [
+    'wrapped-items',
+    'PROTOBUF',
+    protoRow('repeated google.protobuf.Int32Value c = 1;'),
+    'array[0, 1]',
+    [0, 1],
+    '000a000a020801',
+  ],
+])('infers, writes and reads %s', async (topic, format, schema, literal, value, hex) => {
+  await registry.register(`${topic}-value`, format, schema, true)
+  await using script = new Script({ kafka, registry })
+  expect(
+    await script.run(`create stream s ${withTopic(topic, format)} insert into s values (${literal}); select c from s`),
+  ).toEqual([{ C: value }])
+  expect((await hexValues(topic))[0]!.slice(10)).toBe(hex)
+})
+
+it('still supports an entry list that is declared as an array', async () => {
+  await registry.register('pairs-value', 'PROTOBUF', PROTO_MAP, true)
+  await using script = new Script({ kafka, registry })
+  const rows =
+    await script.run(`create stream s (c array<struct<key string, value int>>) ${withTopic('pairs', 'protobuf')}
+    insert into s values (array[struct(key := 'a', value := 7)]); select c from s`)
+  expect(rows).toEqual([{ C: [{ KEY: 'a', VALUE: 7 }] }])
+})
+
+it.each([
+  ['optional', '0800'],
+  ['wrapper', '0a00'],
+])('PROTOBUF_NOSR distinguishes null from zero with %s fields, and skips malformed records', async (nulls, hex) => {
+  await using script = new Script({ kafka, registry })
+  await script.run(`create stream s (a int, b string) with (kafka_topic = '${nulls}', partitions = 2,
+    value_format = 'protobuf_nosr', value_protobuf_nullable_representation = '${nulls}'); insert into s (a) values (0)`)
+  expect(await hexValues(nulls)).toEqual([hex])
+  expect(await registry.latestVersion(`${nulls}-value`)).toBeNull()
+  await using producer = kafka.producer()
+  await producer.send(nulls, { value: Buffer.from('127f', 'hex') })
+  expect(await script.run('select * from s')).toEqual([{ A: 0, B: null }])
+  expect(script.problems).toEqual([expect.stringContaining('does not match the columns')])
+})
+
+it('reads and writes with the schema of VALUE_SCHEMA_ID', async () => {
+  const fields = [
+    { name: 'a', type: 'int' },
+    { name: 'b', type: 'int' },
+  ]
+  const { id } = await registry.register('pinned-value', 'AVRO', avroRow(...fields), true)
+  await registry.register('pinned-value', 'AVRO', avroRow(...fields, { name: 'c', type: 'int', default: 0 }), true)
+  await using script = new Script({ kafka, registry })
+  const pinned = `value_schema_id = ${id}`
+  const rows =
+    await script.run(`create stream s with (kafka_topic = 'pinned', partitions = 2, value_format = 'avro', ${pinned});
+    insert into s values (1, 2); create stream copy with (${pinned}) as select * from s; select * from copy`)
+  expect(rows).toEqual([{ a: 1, b: 2 }])
+  for (const topic of ['pinned', 'COPY']) expect((await recordsOf(kafka, topic))[0]!.value!.readInt32BE(1)).toBe(id)
+  await expect(script.run(`create stream t with (${pinned}) as select a from s`)).rejects.toThrow('no default for b')
+  await expect(script.run(`create stream t with (${pinned}) as select a, 'x' as b from s`)).rejects.toThrow(
+    'cannot store',
+  )
+}, 60_000)
+
+it('after "partition by", null columns form a key and the former key is the last field', async () => {
+  await using script = new Script({ kafka, registry })
+  await script.run(`create stream s (id int key, a int, b int, c int) ${withTopic('csv', 'delimited')}
+    insert into s (id, c) values (1, 2);
+    create stream moved with (key_format = 'json') as select * from s partition by a, b`)
+  const [record] = await recordsOf(kafka, 'MOVED')
+  expect([String(record!.key), String(record!.value)]).toEqual(['{"A":null,"B":null}', '2,1'])
+}, 60_000)

@@ -2,7 +2,6 @@
 import {
   bytesToSend,
   encodeValue,
-  type Framed,
   formats,
   isAvro,
   isProtobuf,
@@ -18,13 +17,11 @@ import {
 import type { Encoding, Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { findByName, itemOf, type SqlType } from '../types/type.ts'
-import { inlineTypeOf, schemaText, typeOfSchema } from './schema-types.ts'
+import { findByName, itemOf, type SqlType, typeText } from '../types/type.ts'
+import { declaredTypeOf, entryOf, inlineTypeOf, type SchemaRoot, schemaText, typeOfSchema } from './schema-types.ts'
 import { avroValue, jsonValue, protobufValue } from './values.ts'
 
 export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PROTOBUF: 'PROTOBUF', JSON_SR: 'JSON' }
-
-type SchemaRoot = Pick<Framed, 'known' | 'message'>
 
 /** For Protobuf, selects the message that the source names, or else the first. */
 function selectRoot(known: KnownSchema, { schemaName }: Encoding): SchemaRoot & { readonly path: number[] | null } {
@@ -35,7 +32,7 @@ function selectRoot(known: KnownSchema, { schemaName }: Encoding): SchemaRoot & 
   return { known, message: messages[at], path: [at] }
 }
 
-interface LatestSchema {
+interface RegisteredSchema {
   readonly id: number
   readonly known: KnownSchema
   readonly type: SqlType
@@ -46,11 +43,62 @@ export async function latestSchema(
   registry: RegistryClient,
   subject: string,
   encoding: Encoding,
-): Promise<LatestSchema | null> {
+): Promise<RegisteredSchema | null> {
   const latest = await registry.latestVersion(subject)
   if (latest === null || (latest.schemaType ?? 'AVRO') !== SCHEMA_TYPES[encoding.format]) return null
   const known = await registry.byId(latest.id, subject)
   return { id: latest.id, known, type: typeOfSchema(selectRoot(known, encoding)) }
+}
+
+/** The type that a declaration without columns gets. null if the subject has no schema in this format. */
+export async function inferType(
+  registry: RegistryClient,
+  subject: string,
+  encoding: Encoding,
+): Promise<SqlType | null> {
+  const found = await (encoding.schemaId === undefined ? latestSchema : pinnedSchema)(registry, subject, encoding)
+  return found && declaredTypeOf(selectRoot(found.known, encoding))
+}
+
+/** The schema of `KEY_SCHEMA_ID` or `VALUE_SCHEMA_ID`. */
+async function pinnedSchema(registry: RegistryClient, subject: string, encoding: Encoding): Promise<RegisteredSchema> {
+  const id = encoding.schemaId!
+  const known = await registry.byId(id, subject)
+  if (known.schemaType !== SCHEMA_TYPES[encoding.format])
+    throw new SqlError(`the schema ${id} has the type ${known.schemaType}, but the format is ${encoding.format}`)
+  return { id, known, type: typeOfSchema(selectRoot(known, encoding)) }
+}
+
+async function writerSchema(
+  registry: RegistryClient,
+  subject: string,
+  encoding: Encoding,
+  type: SqlType,
+): Promise<Pick<RegisteredSchema, 'id' | 'known'>> {
+  if (encoding.schemaId === undefined) {
+    const latest = await latestSchema(registry, subject, encoding)
+    if (latest === null || !canWriteWith(latest, type))
+      return await writerVersion(registry, subject, generateSchema(type, encoding), true)
+    return { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
+  }
+  const pinned = await pinnedSchema(registry, subject, encoding)
+  const { id } = pinned
+  if (!canWriteWith(pinned, type))
+    throw new SqlError(`the schema ${id} describes ${typeText(pinned.type)}, which cannot store ${typeText(type)}`)
+  const missing = missingField(pinned.known, type)
+  if (missing !== undefined)
+    throw new SqlError(`the schema ${id} has no default for ${missing}, so the query must select it`)
+  const known = await schemaForWriter(registry, subject, id)
+  return (await registry.isVersionOf(subject, known))
+    ? { id, known }
+    : await writerVersion(registry, subject, known, true)
+}
+
+function missingField({ schema }: KnownSchema, type: SqlType): string | undefined {
+  if (!isAvro(schema) || schema.type.kind !== 'record' || type.kind !== 'STRUCT') return undefined
+  return schema.type.fields.find(
+    (field) => field.default === undefined && findByName(type.fields, field.name) === undefined,
+  )?.name
 }
 
 function generateSchema(type: SqlType, encoding: Encoding): KnownSchema {
@@ -59,8 +107,8 @@ function generateSchema(type: SqlType, encoding: Encoding): KnownSchema {
 }
 
 /**
- * Writes with the latest schema of the subject if that has all columns, and otherwise registers one. The rules of the
- * subject apply. Rejects with SchemaError.
+ * Writes with the pinned schema, or with the latest one if that has all columns, or else registers one. The rules of
+ * the subject apply. Rejects with SchemaError.
  */
 export async function schemaWriter(
   registry: RegistryClient,
@@ -69,11 +117,7 @@ export async function schemaWriter(
   type: SqlType,
 ): Promise<(value: Value) => Promise<Buffer>> {
   const subject = `${destination.topic}-${destination.part}`
-  const latest = await latestSchema(registry, subject, encoding)
-  const { id, known } =
-    latest !== null && canWriteWith(latest, type)
-      ? { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
-      : await writerVersion(registry, subject, generateSchema(type, encoding), true)
+  const { id, known } = await writerSchema(registry, subject, encoding, type)
   const { path, ...target } = selectRoot(known, encoding)
   const [{ schema }, names] = [known, typeOfSchema(target)]
   const encode = (value: Value): Buffer => {
@@ -101,9 +145,11 @@ export async function schemaWriter(
  * A generated schema would replace the references of a handwritten JSON Schema, and is rarely compatible with it. So
  * only a mismatch in the inline part leads to a new version. Validating each row covers the rest.
  */
-function canWriteWith({ known, type }: LatestSchema, required: SqlType): boolean {
-  if (known.schemaType !== 'JSON') return coversColumns(type, required, false)
-  return coversColumns(type, required, true) || coversColumns(inlineTypeOf(known.schema as JsonSchema), required, true)
+function canWriteWith({ known, type }: RegisteredSchema, required: SqlType): boolean {
+  if (known.schemaType !== 'JSON') return coversColumns(type, required, known.schemaType)
+  return (
+    coversColumns(type, required, 'JSON') || coversColumns(inlineTypeOf(known.schema as JsonSchema), required, 'JSON')
+  )
 }
 
 /** Additional column types that each JSON Schema type can store. Every row is still validated. */
@@ -114,16 +160,31 @@ const JSON_COMPATIBLE_KINDS: Partial<Record<SqlType['kind'], readonly SqlType['k
   STRUCT: ['MAP'],
 }
 
-function coversColumns(schema: SqlType, required: SqlType, isJson: boolean): boolean {
+function coversColumns(schema: SqlType, required: SqlType, schemaType: string): boolean {
   if (schema.kind === 'ANY') return true
+  const isJson = schemaType === 'JSON'
+  const content = contentOf(schema, required, schemaType)
+  if (content !== null) return coversColumns(content, required, schemaType)
   if (isJson && schema.kind === 'MAP' && required.kind === 'STRUCT')
-    return required.fields.every(({ type }) => coversColumns(schema.item, type, isJson))
+    return required.fields.every(({ type }) => coversColumns(schema.item, type, schemaType))
   if (schema.kind !== required.kind)
     return isJson && JSON_COMPATIBLE_KINDS[schema.kind]?.includes(required.kind) === true
   if (schema.kind !== 'STRUCT' || required.kind !== 'STRUCT')
-    return coversColumns(itemOf(schema), itemOf(required), isJson)
+    return coversColumns(itemOf(schema), itemOf(required), schemaType)
   return required.fields.every(({ name, type }) => {
     const field = findByName(schema.fields, name)
-    return field !== undefined && coversColumns(field.type, type, isJson)
+    return field !== undefined && coversColumns(field.type, type, schemaType)
   })
 }
+
+/** The map that an entry list stores, or the primitive inside a Protobuf wrapper, if the column has such a type. */
+function contentOf(schema: SqlType, required: SqlType, schemaType: string): SqlType | null {
+  if (required.kind === 'MAP' && schema.kind === 'ARRAY' && schema.item.kind === 'STRUCT') {
+    const entry = entryOf(schema.item.fields)
+    return entry && { ...required, item: entry.value.type }
+  }
+  if (schemaType !== 'PROTOBUF' || schema.kind !== 'STRUCT' || !WRAPPED_KINDS.includes(required.kind)) return null
+  return schema.fields.length === 1 && schema.fields[0]!.name === 'value' ? schema.fields[0]!.type : null
+}
+
+const WRAPPED_KINDS = ['BOOLEAN', 'INTEGER', 'BIGINT', 'DOUBLE', 'STRING', 'BYTES']

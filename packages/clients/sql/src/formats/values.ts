@@ -1,7 +1,9 @@
 /** SQL values in the representation that each encoder takes. */
+
 import { Decimal } from '@ottla/base'
 import {
   type Avro,
+  LABEL,
   mapEntry,
   type ParsedProto,
   type ProtoField,
@@ -10,14 +12,22 @@ import {
   timeUnitOf,
 } from '@ottla/schema'
 import { timeMessage } from '@ottla/schema/type-mapping'
+import { valueOf } from '../functions/json.ts'
 import { DAY_MS, Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
 import { ANY, findByName, itemOf, type SqlType } from '../types/type.ts'
+import { entryOf } from './schema-types.ts'
 
 function withoutNull(avro: Avro): Avro {
   const others = avro.kind === 'union' ? avro.branches.filter(({ kind }) => kind !== 'null') : []
   return others.length === 1 ? others[0]! : avro
+}
+
+/** Map keys are strings in SQL. `keyType` is the Avro or Protobuf name of their type in the schema. */
+function entryList(map: JsonObject, keyType: string): Value[] {
+  const parseKey = (key: string): Value => (/int|long|fixed\d|float|double|bool/.test(keyType) ? valueOf(key) : key)
+  return Object.entries(map).map(([key, value]) => ({ key: parseKey(key), value }))
 }
 
 /** Converts a value to the schema's field names and time units. */
@@ -27,12 +37,19 @@ export function avroValue(value: Value, given: Avro): unknown {
   if (value === null || typeof value !== 'object') return value
   if ('nanos' in value && typeof value.nanos === 'bigint' && unit !== null) return (value as Time).nanos / unit[1]
   if (avro.kind === 'array' && Array.isArray(value)) return value.map((one: Value) => avroValue(one, avro.items))
+  if (avro.kind === 'array' && isObject(value)) {
+    const item = withoutNull(avro.items)
+    const entry = item.kind === 'record' ? entryOf(item.fields) : null
+    if (entry !== null) return avroValue(entryList(value, withoutNull(entry.key.type).kind), avro)
+  }
   if (avro.kind !== 'map' && avro.kind !== 'record') return value
   return Object.fromEntries(
     Object.entries(value as JsonObject).map(([name, one]) => {
       const field = avro.kind === 'map' ? { name, type: avro.values } : findByName(avro.fields, name)
       if (field === undefined) throw new TypeError(`the schema has no field ${name}`)
-      return [field.name, avroValue(one, field.type)]
+      // As in ksqlDB, a field that cannot be null gets its default. The encoder fills it in.
+      const usesDefault = one === null && 'default' in field && field.type.kind !== 'union'
+      return [field.name, usesDefault ? undefined : avroValue(one, field.type)]
     }),
   )
 }
@@ -43,6 +60,7 @@ export function jsonValue(value: Value, type: SqlType = ANY): Value {
   if (Buffer.isBuffer(value)) return value.toString('base64')
   if (Array.isArray(value)) return value.map((one: Value) => jsonValue(one, itemOf(type)))
   if (!isObject(value)) return value
+  if (type.kind === 'ARRAY') return jsonValue(entryList(value, 'string'), type)
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => {
       const field = type.kind === 'STRUCT' ? findByName(type.fields, name) : undefined
@@ -56,7 +74,8 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
   if (value instanceof Decimal)
     return { value: Buffer.from(value.toBytes()), precision: value.precision, scale: value.scale }
   if (value instanceof Time) return timeMessage(value.kind, value.date, Number(value.as('time').nanos % 1_000_000_000n))
-  if (!isObject(value)) return value
+  // A primitive in place of a message is the content of a wrapper.
+  if (!isObject(value)) return value === null ? null : { value }
   const single = (one: Value, { type, typeName }: ProtoField): unknown =>
     TYPES[type] === 'message' ? protobufValue(one, parsed, parsed.message(typeName!)!) : one
   return Object.fromEntries(
@@ -66,7 +85,13 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
       const item = mapEntry(message, field)?.field[1]
       if (item !== undefined && isObject(one))
         return [field.name, Object.fromEntries(Object.entries(one).map(([key, inner]) => [key, single(inner, item)]))]
-      return [field.name, Array.isArray(one) ? one.map((inner: Value) => single(inner, field)) : single(one, field)]
+      const isMessageList = field.label === LABEL.repeated && TYPES[field.type] === 'message'
+      const entry = isMessageList ? entryOf(parsed.message(field.typeName!)!.field) : null
+      const items = entry !== null && isObject(one) ? entryList(one, TYPES[entry.key.type]!) : one
+      return [
+        field.name,
+        Array.isArray(items) ? items.map((inner: Value) => single(inner, field)) : single(items, field),
+      ]
     }),
   )
 }

@@ -7,6 +7,7 @@ import type { JsonObject, Result, Window } from '../plan/row.ts'
 import { coerce } from '../types/coerce.ts'
 import { structOf } from '../types/type.ts'
 import { toDelimited, toKafka } from './plain.ts'
+import { plainProtobuf } from './protobuf.ts'
 import { SCHEMA_TYPES, schemaWriter } from './schemas.ts'
 import { jsonValue } from './values.ts'
 
@@ -31,7 +32,9 @@ export async function writerFor(source: Source, registry: RegistryClient): Promi
     topologyKey?: string | null,
   ): Promise<Buffer | null> => {
     if (source.key.format !== 'AUTO') {
-      const bytes = key.every((one) => one === null) ? null : await encodeKey(key)
+      // As in ksqlDB, several null columns still form a key, unless they come from a record without one.
+      const isNull = key.every((one) => one === null) && (key.length < 2 || id === null)
+      const bytes = isNull ? null : await encodeKey(key)
       return bytes && source.window && window ? withWindow(bytes, window, source.window.type) : bytes
     }
     if (id !== undefined) return id === null ? null : Buffer.from(id, 'latin1')
@@ -64,6 +67,7 @@ async function encoder(
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : Object.fromEntries(columns.map(({ name }, at) => [name, values[at]!]))
     if (value === null) return null
+    if (format === 'PROTOBUF_NOSR') return plainProtobuf(encoding, columns).encode(value)
     return withSchema === null ? Buffer.from(jsonText(jsonValue(value))) : withSchema(value)
   }
 }

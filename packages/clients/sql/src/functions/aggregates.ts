@@ -1,8 +1,9 @@
 import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { BIGINT, DOUBLE, digitsOf, isNumeric, NUMBER, type SqlType } from '../types/type.ts'
+import { BIGINT, DOUBLE, digitsOf, isNumeric, itemOf, NUMBER, type SqlType } from '../types/type.ts'
 import { describeValue, order } from './comparisons.ts'
+import { correlation } from './correlation.ts'
 import type { Numeric } from './define.ts'
 import { identityOf } from './json.ts'
 import { listAggregates } from './lists.ts'
@@ -94,6 +95,20 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
     type: isNumeric(type) ? type : NUMBER,
     result: (state) => total(state as Sum),
   }),
+  sum_list: (type) => {
+    const item = itemOf(type)
+    if (type.kind !== 'ANY' && (type.kind !== 'ARRAY' || !(item.kind === 'ANY' || isNumeric(item))))
+      throw new SqlError('sum_list needs an array of numbers')
+    const sum = singleArgAggregates['sum']!(item, [])
+    const forEachItem =
+      (change: Aggregate['merge']) =>
+      (state: Value, items: Value): Value => {
+        if (!Array.isArray(items)) throw new SqlError(`sum_list needs an array, and not ${describeValue(items)}`)
+        return (items as Value[]).reduce((sum, number) => (number === null ? sum : change(sum, number)), state)
+      }
+    return { ...sum, add: forEachItem(sum.add), remove: forEachItem(sum.remove!) }
+  },
+  correlation,
   avg: (type) => {
     const isDouble = type.kind === 'DOUBLE' || digitsOf(type) !== null
     const result = (state: Sum): Value =>

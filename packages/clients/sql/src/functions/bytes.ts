@@ -1,28 +1,68 @@
 import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { BIGINT, BYTES, DOUBLE, STRING } from '../types/type.ts'
+import { arrayOf, BIGINT, BYTES, DOUBLE, STRING } from '../types/type.ts'
 import { describeValue } from './comparisons.ts'
-import { define, type Functions } from './define.ts'
+import { define, type Functions, type SqlFunction } from './define.ts'
+import { md5 } from './md5.ts'
 import { simplify } from './numbers.ts'
+
+const NON_ASCII = /\P{ASCII}/gu
 
 const integer = define(['any', 'text?'], BIGINT, (value, order) =>
   simplify(Decimal.fromBytes(applyByteOrder(value, order), 0)),
 )
 
+/** In the legacy dialect, `ascii` truncates other characters instead of replacing them, and hex has fewer notations. */
+export function encodingFunctions({ isLegacy }: { readonly isLegacy: boolean }): Functions {
+  const parse = (text: string, name: string): Buffer => toBytes(isLegacy ? text : normalize(text, name), name)
+  const format = (bytes: Buffer, name: string): string =>
+    encodingOf(name) === 'ascii' && !isLegacy
+      ? bytes.toString('latin1').replaceAll(NON_ASCII, '\uFFFD')
+      : bytes.toString(encodingOf(name))
+  return {
+    to_bytes: define(['text', 'text'], BYTES, parse),
+    from_bytes: define(['bytes', 'text'], STRING, (bytes, name) =>
+      encodingOf(name) === 'hex' ? format(bytes, name).toUpperCase() : format(bytes, name),
+    ),
+    encode: define(['text', 'text', 'text'], STRING, (text, from, to) => format(parse(text, from), to)),
+  }
+}
+
 export const bytesFunctions: Functions = {
-  to_bytes: define(['text', 'text'], BYTES, toBytes),
-  from_bytes: define(['bytes', 'text'], STRING, (bytes, encoding) => {
-    const text = bytes.toString(encodingOf(encoding))
-    return encodingOf(encoding) === 'hex' ? text.toUpperCase() : text
-  }),
-  encode: define(['text', 'text', 'text'], STRING, (text, from, to) => toBytes(text, from).toString(encodingOf(to))),
+  ...encodingFunctions({ isLegacy: false }),
+  md5: define(['text'], STRING, md5),
   int_from_bytes: integer,
   bigint_from_bytes: integer,
   double_from_bytes: define(['bytes', 'text?'], DOUBLE, (bytes, order) => {
     if (bytes.length !== 8) throw new SqlError(`a double needs 8 bytes, and not ${bytes.length}`)
     return applyByteOrder(bytes, order).readDoubleBE()
   }),
+}
+
+/** Overloads a string function for BYTES. Latin-1 has one character per byte, so the same code serves both. */
+export function withBytesOverload(forText: SqlFunction): SqlFunction {
+  const toText = (value: Value): Value => (Buffer.isBuffer(value) ? value.toString('latin1') : value)
+  const fromText = (value: Value): Value => (typeof value === 'string' ? Buffer.from(value, 'latin1') : value)
+  const forBytes: SqlFunction = {
+    ...forText,
+    params: forText.params.map((param) => (param === 'text' || param === 'any' ? 'bytes' : param)),
+    returns: forText.returns === STRING ? BYTES : arrayOf(BYTES),
+    run: (...args) => {
+      const result = forText.run(...args.map(toText))
+      return Array.isArray(result) ? result.map(fromText) : fromText(result)
+    },
+  }
+  return { ...forText, overload: (types) => (types.some(({ kind }) => kind === 'BYTES') ? forBytes : undefined) }
+}
+
+/** Hex may be written as `X'0a'`, or as `0xa` without the leading zero. */
+function normalize(text: string, name: string): string {
+  const encoding = encodingOf(name)
+  if (encoding === 'ascii') return text.replaceAll(NON_ASCII, '?')
+  if (encoding !== 'hex') return text
+  if (text.startsWith('0x') && text.length % 2 === 1) return `0${text.slice(2)}`
+  return /^x'([\da-f]*)'$/i.exec(text)?.[1] ?? text
 }
 
 function toBytes(text: string, name: string): Buffer {

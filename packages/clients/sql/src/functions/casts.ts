@@ -9,8 +9,8 @@ import { isNumber } from './numbers.ts'
 import { asText } from './text.ts'
 import { Time, timeOf } from './time.ts'
 
-/** Throws SqlError if a number is too large for the type. */
-export function cast(value: Value, from: SqlType, to: SqlType): Value {
+/** `format` converts to STRING. Throws SqlError if a number is too large for the type. */
+export function cast(value: Value, from: SqlType, to: SqlType, format: typeof textOf): Value {
   if (value === null) return null
   if (to.kind === 'DOUBLE' && isNotFinite(value)) return Number(value)
   if (isNumeric(to)) return number(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
@@ -18,21 +18,21 @@ export function cast(value: Value, from: SqlType, to: SqlType): Value {
     const time = timeOf(value)
     return time === null || (time.kind === 'time' && to.kind !== 'TIME') ? null : coerce(time, to, '')
   }
-  if (to.kind === 'STRING') return textOf(value, from)
+  if (to.kind === 'STRING') return format(value, from)
   if (to.kind === 'BOOLEAN') return booleanOf(value)
   if (to.kind === 'ARRAY')
-    return Array.isArray(value) ? value.map((one: Value) => cast(one, itemOf(from), to.item)) : null
+    return Array.isArray(value) ? value.map((one: Value) => cast(one, itemOf(from), to.item, format)) : null
   if (to.kind === 'BYTES') return Buffer.isBuffer(value) ? value : null
   if (!isObject(value)) return null
   const entries = Object.entries(value)
   if (to.kind !== 'STRUCT')
-    return Object.fromEntries(entries.map(([key, one]) => [key, cast(one, itemOf(from), itemOf(to))]))
+    return Object.fromEntries(entries.map(([key, one]) => [key, cast(one, itemOf(from), itemOf(to), format)]))
   const given = entries.map(([name, one]) => ({ name, one }))
   const fields = from.kind === 'STRUCT' ? from.fields : []
   return Object.fromEntries(
     to.fields.map(({ name, type }) => [
       name,
-      cast(findByName(given, name)?.one ?? null, findByName(fields, name)?.type ?? ANY, type),
+      cast(findByName(given, name)?.one ?? null, findByName(fields, name)?.type ?? ANY, type, format),
     ]),
   )
 }
@@ -51,11 +51,17 @@ function booleanOf(value: Value): boolean | null {
 }
 
 /** Formats values as ksqlDB does, following Java's `toString`. */
-function textOf(value: Value, from: SqlType): string {
+export function textOf(value: Value, from: SqlType): string {
   if (value instanceof Time) return String(value).replace(/Z$/, '')
   if (from.kind === 'DOUBLE' && typeof value === 'number') return doubleText(value)
   if (from.kind === 'DECIMAL' && from.precision !== undefined && isNumber(value)) return asText(coerce(value, from, ''))
   return asText(value)
+}
+
+/** Also omits the zero fraction and zero seconds of a time of day, as Java's `LocalTime` does. */
+export function shortTextOf(value: Value, from: SqlType): string {
+  const text = textOf(value, from)
+  return value instanceof Time && value.kind === 'time' ? text.replace(/(?::00)?\.000$/, '') : text
 }
 
 function doubleText(value: number): string {

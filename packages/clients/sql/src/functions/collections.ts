@@ -1,14 +1,17 @@
 /** Functions for arrays and maps. */
+
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { ANY, arrayOf, BOOLEAN, INTEGER, itemOf, mapOf, STRING, structOf } from '../types/type.ts'
+import { textOf } from './casts.ts'
 import { extreme, order } from './comparisons.ts'
-import { commonArgType, define, defineVariadic, type Functions, firstArgType } from './define.ts'
-import { identityOf } from './json.ts'
+import { commonArgType, define, defineVariadic, type Functions, firstArgType, type SqlFunction } from './define.ts'
+import { equalityKey } from './json.ts'
 import { EXACT_OPERATORS, isNumber } from './numbers.ts'
 import { joinStrings } from './strings.ts'
 import { asText } from './text.ts'
+import { spend } from './work.ts'
 
 const MAX_SERIES_LENGTH = 1_000_000
 
@@ -54,12 +57,14 @@ export const collectionFunctions: Functions = {
     ['array', 'any'],
     firstArgType,
     (items, item) => {
-      const removed = identityOf(item)
-      return items && items.filter((one) => identityOf(one) !== removed)
+      const removed = equalityKey(item)
+      return items && items.filter((one) => equalityKey(one) !== removed)
     },
     { acceptsNull: true },
   ),
-  array_join: define(['array', 'text?'], STRING, (items, by = ',') => joinStrings(items.map(asText), by)),
+  array_join: { ...arrayJoin(asText), overload: ([type]) => arrayJoin((item) => textOf(item, itemOf(type))) },
+  /** The rows of `cube_explode`. */
+  'cube of': define(['array'], ([type]) => arrayOf(type ?? ANY), cube),
   array_max: define(
     ['array'],
     ([type]) => itemOf(type),
@@ -120,11 +125,28 @@ export const collectionFunctions: Functions = {
   ),
 }
 
+function arrayJoin(format: (item: Value) => string): SqlFunction {
+  return define(['array', 'text?'], STRING, (items, by = ',') => items && joinStrings(items.map(format), by ?? ''), {
+    acceptsNull: true,
+  })
+}
+
+/** Every distinct way to replace some of the items with null. */
+function cube(items: readonly Value[]): Value[][] {
+  let rows: Value[][] = [[]]
+  for (const item of items) {
+    const choices = item === null ? [null] : [null, item]
+    spend(rows.length * choices.length * items.length)
+    rows = rows.flatMap((row) => choices.map((choice) => [...row, choice]))
+  }
+  return rows
+}
+
 export function distinct(items: readonly Value[]): Value[] {
-  return [...new Map(items.map((item) => [identityOf(item), item])).values()]
+  return [...new Map(items.map((item) => [equalityKey(item), item])).values()]
 }
 
 function memberOf(items: readonly Value[]): (item: Value) => boolean {
-  const all = new Set(items.map(identityOf))
-  return (item) => all.has(identityOf(item))
+  const all = new Set(items.map(equalityKey))
+  return (item) => all.has(equalityKey(item))
 }

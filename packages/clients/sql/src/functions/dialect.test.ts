@@ -70,6 +70,16 @@ it.each([
   ['reduce(array[1e0, 2e0], 0, (s, x) => s + x / 4)', '0.75', 'DOUBLE'],
   ['entries(counts, true)[2]->v', '2', 'INTEGER'],
   ["parse_date('14.02.26', 'dd.MM.yy')", '"2026-02-14"', 'DATE'],
+  ["array[n, '2.5']", '[7.0,2.5]', 'ARRAY<DECIMAL(11, 1)>'],
+  ["greatest('2026-03-01', day::date)", '"2026-03-01"', 'DATE'],
+  ["map('a' := n > 1, 'b' := 'no')", '{"a":true,"b":false}', 'MAP<STRING, BOOLEAN>'],
+  [
+    'array[struct(a := 1), struct(b := n)]',
+    '[{"A":1,"B":null},{"A":null,"B":7}]',
+    'ARRAY<STRUCT<`A` INTEGER, `B` INTEGER>>',
+  ],
+  ["concat(to_bytes('ff', 'hex'), null, to_bytes('00', 'hex'))", '{"base64":"/wA="}', 'BYTES'],
+  ["split(to_bytes('ff00fe', 'hex'), to_bytes('00', 'hex'))", '[{"base64":"/w=="},{"base64":"/g=="}]', 'ARRAY<BYTES>'],
 ])('%s is %s, of the type %s', async (expression, json, type) => {
   const { rows, columns, problems } = await ask(expression)
   expect([jsonText(rows[0]!['IT']), typeText(columns[0]!.type), problems]).toEqual([json, type, []])
@@ -113,6 +123,28 @@ it.each([
   ["stringtotimestamp('1970-01-01T02:00:01+02', 'yyyy-MM-dd''T''HH:mm:ssX')", 1000],
   ["convert_tz(at, 'UTC', 'Asia/Tokyo')", '2026-03-29T09:30:00.000Z'],
   ['unix_timestamp(from_unixtime(1500))', 1500],
+  ["array[n in ('7.0'), n in ('7.5'), '1.50' in (1.50), array[n] in (array['7'])]", [true, false, true, true]],
+  ["from_bytes(lpad(substring(to_bytes('c3a9ff', 'hex'), 2), 3, to_bytes('80', 'hex')), 'hex')", '80A9FF'],
+  ["array[encode('né', 'ascii', 'utf8'), encode('X''6ee9''', 'hex', 'ascii')]", ['n?', 'n\uFFFD']],
+  [
+    "to_json_string(struct(b := to_bytes('ff', 'hex'), t := at::time, at := at))",
+    '{"B":"/w==","T":"00:30:00","AT":"2026-03-29T00:30:00.000"}',
+  ],
+  ["array[at::time::string, '01:02:03.5'::time::string]", ['00:30', '01:02:03.500']],
+  ['array_join(array[2e0, rate], null)', '2.00.1'],
+  ['reduce(cast(null as array<int>), n, (s, x) => s + x)', 7],
+  ['array[round(geo_distance(0, 0, 0, 90, null)), geo_distance(nothing, 0, 0, 90)]', [10_008, null]],
+  ['array[log(0, 8), round(cot(pi() / 4))]', [Number.NaN, 1]],
+  ["array_distinct(array[counts, map('y' := 2, 'x' := 1)])", [{ x: 1, y: 2 }]],
+  ['json_records(to_json_string(buyer))', { NAME: 'Ann', HOME: '{"CITY":"Oslo"}' }],
+  [
+    `array[json_concat('{"a":1,"b":1}', '{"b":2}'), json_concat('[[1]]', 'null'), json_concat('1', null)]`,
+    ['{"a":1,"b":2}', '[[1],null]', null],
+  ],
+  ["array[url_extract_path('https://a.example?q=/'), url_extract_path('https://a.example/')]", ['', '/']],
+  ["array[elt(field('b', null, 'b'), 'x', 'y'), elt(0, 'x'), chr('\\u00e9')]", ['y', null, 'é']],
+  ["split('', '')", ['']],
+  ["md5('abc')", '900150983cd24fb0d6963f7d28e17f72'],
 ])('%s is %j', async (expression, value) => {
   const { rows, problems } = await ask(expression)
   expect([rows, problems]).toEqual([[{ IT: value }], []])
@@ -120,7 +152,7 @@ it.each([
 
 it.each([
   ["parse_date('2026-02-30', 'yyyy-MM-dd')", 'does not fit the pattern'],
-  ["format_timestamp(at, 'QQ')", 'contains the unsupported token QQ'],
+  ["format_timestamp(at, 'Q' + 'Q')", 'contains the unsupported token QQ'],
   ['2147483647 + n', 'which is not a valid INTEGER'],
   ["lpad(note, 1000000000, 'x')", 'would have more than'],
   ['from_unixtime(rate / 0)', 'Infinity'],
@@ -140,6 +172,62 @@ it.each([
   ['n and true', 'but and needs a boolean'],
   ['transform(tags, 1)', 'invalid arguments for transform'],
   ['sum(note)', 'but sum needs a number'],
+  ["format_timestamp(at, 'zzz')", 'unsupported token zzz'],
+  ["array[n, 'seven']", 'no common type: INTEGER, STRING'],
+  ['n in (note)', 'INTEGER cannot be compared with STRING'],
+  ["concat(note, to_bytes('ff', 'hex'))", 'concat needs bytes'],
+  ['stddev_samp(n)', 'Use stddev_sample'],
+  ['sum_list(tags)', 'an array of numbers'],
+  ['correlation(n, note)', 'correlation needs a number'],
 ])('%s is rejected before the first record', async (expression, message) => {
   await expect(askDeclared(SALES, `select ${expression} from sales`, [])).rejects.toThrow(message)
+})
+
+it.each([
+  ["ifnull(parse_date(note, 'yyyy')::string, 'unknown')", 'unknown'],
+  ['array[n, big::int]', [7, null]],
+  ["transform(array['1970', note], x => stringtodate(x, 'yyyy'))", [0, null]],
+])('only the failed part of %s is null', async (expression, value) => {
+  const { rows, problems } = await ask(expression)
+  expect([rows, problems]).toEqual([[{ IT: value }], [expect.stringContaining('is null for a row')]])
+})
+
+it('cube_explode emits each combination once, within the work limit', async () => {
+  const { rows } = await ask('cube_explode(array[1, nothing, n])')
+  expect(jsonText(rows.map((row) => row['IT']))).toBe('[[null,null,null],[null,null,7],[1,null,null],[1,null,7]]')
+  expect((await ask('cube_explode(generate_series(1, 40))')).problems).toEqual([
+    expect.stringContaining('too many steps'),
+  ])
+})
+
+it('topk ranks rows with additional columns', async () => {
+  const sales = [2, null, 9, 4].map((n, id) => ['sales', { ...SALE, id, n }] as const)
+  const { rows } = await askDeclared(SALES, 'select topk(n, id, 2) as it from sales group by (note, day)', sales)
+  expect(rows).toEqual([
+    {
+      IT: [
+        { sort_col: 9, col0: 2 },
+        { sort_col: 4, col0: 3 },
+      ],
+    },
+  ])
+})
+
+it('attr, sum_list and correlation follow the updates of a table', async () => {
+  const table =
+    "create table t (id int primary key, x bigint, y int, unit string) with (kafka_topic = 't', format = 'json')"
+  const updates = [
+    [1, 5, 'g'],
+    [2, 3, 'kg'],
+    [3, 2, 'kg'],
+    [4, null, 'kg'],
+    [1, 1, 'kg'],
+  ] as const
+  const { rows, changes } = await askDeclared(
+    table,
+    'select attr(unit) as unit, sum_list(array[y, 10]) as total, correlation(x, y) as r from t',
+    updates.map(([id, y, unit]) => ['t', { id, x: 1e9 + id, y, unit }]),
+  )
+  expect(changes[1]).toEqual({ UNIT: null, TOTAL: 28, R: -1 })
+  expect(rows).toEqual([{ UNIT: 'kg', TOTAL: 46, R: expect.closeTo(0.5, 6) }])
 })

@@ -3,8 +3,8 @@ import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
-import { define, type Functions } from './define.ts'
-import { identityOf, jsonText, valueOf } from './json.ts'
+import { define, defineVariadic, type Functions } from './define.ts'
+import { identityOf, jsonText, toJsonString, valueOf } from './json.ts'
 import { asText } from './text.ts'
 
 const PATH_SEGMENT = /\.([^.[\]]+)|\[(\d+)\]|\[["']([^"']*)["']\]/gy
@@ -21,7 +21,20 @@ export const jsonFunctions: Functions = {
     }, tryParse(json) ?? null)
     return found === null ? null : asText(found)
   }),
-  to_json_string: define(['any'], STRING, jsonText, { acceptsNull: true }),
+  to_json_string: {
+    ...define(['any'], STRING, jsonText, { acceptsNull: true }),
+    overload: () => define(['any'], STRING, toJsonString, { acceptsNull: true }),
+  },
+  /** Merges objects, with the last value of each key. Any other mix of documents is concatenated as arrays. */
+  json_concat: defineVariadic(STRING, (...texts) => {
+    const documents = texts.map(tryParse)
+    if (texts.includes(null) || documents.includes(undefined)) return null
+    return jsonText(
+      documents.every(isObject)
+        ? Object.fromEntries(documents.flatMap((document) => Object.entries(document)))
+        : (documents as unknown[]).flat(),
+    )
+  }),
   is_json_string: define(['text'], BOOLEAN, (text) => text !== null && tryParse(text) !== undefined, {
     acceptsNull: true,
   }),
@@ -42,12 +55,12 @@ export const jsonFunctions: Functions = {
   }),
   json_records: define(['any'], mapOf(STRING), (json) => {
     const value = tryParse(json)
-    return isObject(value) ? Object.fromEntries(Object.entries(value).map(([key, one]) => [key, jsonText(one)])) : null
+    return isObject(value) ? Object.fromEntries(Object.entries(value).map(([key, one]) => [key, asText(one)])) : null
   }),
 }
 
 /** The JSON of an undeclared topic is parsed already. Undefined if a string is not JSON. */
-function tryParse(json: Value): Value | undefined {
+export function tryParse(json: Value): Value | undefined {
   try {
     return typeof json === 'string' ? valueOf(json) : json
   } catch {

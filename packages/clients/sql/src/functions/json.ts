@@ -2,6 +2,7 @@ import { Decimal, jsonNumber, parseJson } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import type { TimeKind } from '@ottla/schema'
 import type { Value } from '../language/syntax.ts'
+import { isObject } from '../plan/row.ts'
 import { simplify } from './numbers.ts'
 import { Time } from './time.ts'
 
@@ -21,6 +22,13 @@ export function ksqlText(value: unknown): string {
   return JSON.stringify(mapLeaves(value, change))
 }
 
+/** The result of `to_json_string`. Unlike in responses, a time of day has a fraction only if it is not zero. */
+export function toJsonString(value: Value): string {
+  const shorten = (leaf: unknown): unknown =>
+    leaf instanceof Time && leaf.kind === 'time' ? String(leaf).replace(/\.000$/, '') : leaf
+  return ksqlText(mapLeaves(value, shorten))
+}
+
 function toJsonSafe(value: unknown): unknown {
   if (typeof value === 'bigint') return jsonNumber(String(value))
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
@@ -29,8 +37,8 @@ function toJsonSafe(value: unknown): unknown {
 
 function mapLeaves(value: unknown, change: (value: unknown) => unknown): unknown {
   if (Array.isArray(value)) return value.map((one) => mapLeaves(one, change))
-  const isObject = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
-  if (!isObject) return change(value)
+  const isPlain = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+  if (!isPlain) return change(value)
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapLeaves(one, change)]))
 }
 
@@ -76,4 +84,12 @@ export const typedJson: Serde<unknown> = {
 /** A JSON string for equality tests. Decimals that differ only in scale yield the same string. */
 export function identityOf(value: Value): string {
   return JSON.stringify(mapLeaves(value, (one) => toJsonSafe(one instanceof Decimal ? simplify(one) : one)))
+}
+
+/** Like `identityOf`, but ignores the order of map entries. `identityOf` cannot, because stored keys contain it. */
+export function equalityKey(value: Value): string {
+  if (Array.isArray(value)) return `[${value.map(equalityKey).join()}]`
+  if (!isObject(value)) return identityOf(value)
+  const entries = Object.entries(value).map(([name, item]) => `${JSON.stringify(name)}:${equalityKey(item)}`)
+  return `{${entries.sort().join()}}`
 }

@@ -1,11 +1,13 @@
 /** Aggregates that keep several values. */
+
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
+import { type JsonObject } from '../plan/row.ts'
 import { arrayOf, BIGINT, mapOf } from '../types/type.ts'
 import type { Aggregate, AggregateFactory } from './aggregates.ts'
 import { distinct } from './collections.ts'
 import { order } from './comparisons.ts'
-import { identityOf } from './json.ts'
+import { equalityKey } from './json.ts'
 import { asText } from './text.ts'
 
 /** ksqlDB's limit. Later values are omitted. */
@@ -55,6 +57,42 @@ const top =
     }
   }
 
+/** `topk` with additional columns. Its input is a struct that is ranked by `sort_col`. */
+const topRows: AggregateFactory = (type, [count]) => {
+  const size = countOf(count)
+  const rank = (row: Value): Value => (row as JsonObject)['sort_col']!
+  const keep = (rows: Items): Items =>
+    rows
+      .filter((row) => rank(row) !== null)
+      .sort((one, other) => order(rank(other), rank(one)))
+      .slice(0, size)
+  return { ...listAggregate(keep), type: arrayOf(type) }
+}
+
+type Tally = readonly (readonly [value: Value, count: number])[]
+
+/** The value that all rows of a group share, or null if they differ. */
+const attr: AggregateFactory = (type) => ({
+  type,
+  acceptsNull: true,
+  initial: () => [],
+  add: (state, value) => mergeTallies(state as Tally, [[value, 1]]),
+  remove: (state, value) => mergeTallies(state as Tally, [[value, -1]]),
+  merge: (state, other) => mergeTallies(state as Tally, other as Tally),
+  result: (state) => ((state as Tally).length === 1 ? (state as Tally)[0]![0] : null),
+})
+
+/** A tally that exceeds the limit stops changing, because it could no longer tell when a single value remains. */
+function mergeTallies(tally: Tally, changes: Tally): Tally {
+  if (tally.length > MAX_ITEMS) return tally
+  const merged = new Map<string, Tally[number]>()
+  for (const [value, count] of [...tally, ...changes]) {
+    const key = equalityKey(value)
+    merged.set(key, [value, count + (merged.get(key)?.[1] ?? 0)])
+  }
+  return [...merged.values()].filter(([, count]) => count > 0)
+}
+
 function addCounts(state: Value, changes: Counts): Counts {
   const counts = new Map(state as Counts)
   for (const [key, change] of changes) {
@@ -68,6 +106,8 @@ export const listAggregates: Readonly<Record<string, readonly [AggregateFactory,
   earliest_by_offset: [byOffset(false), 2],
   latest_by_offset: [byOffset(true), 2],
   topk: [top((all) => all), 1],
+  'topk rows': [topRows, 1],
+  attr: [attr, 0],
   topkdistinct: [top(distinct), 1],
   collect_set: [
     (type) => ({
@@ -83,7 +123,7 @@ export const listAggregates: Readonly<Record<string, readonly [AggregateFactory,
       type: arrayOf(type),
       acceptsNull: true,
       remove: (state, value) => {
-        const at = (state as Items).findLastIndex((one) => identityOf(one) === identityOf(value))
+        const at = (state as Items).findLastIndex((one) => equalityKey(one) === equalityKey(value))
         return at < 0 ? state : (state as Items).toSpliced(at, 1)
       },
     }),

@@ -1,6 +1,6 @@
 import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
-import { BIGINT, DOUBLE, decimal, INTEGER, type SqlType } from '../types/type.ts'
+import { arrayOf, BIGINT, DOUBLE, decimal, INTEGER, type SqlType } from '../types/type.ts'
 import { define, type Functions, firstArgType, type Numeric, type SqlFunction } from './define.ts'
 import { negative, roundTo } from './numbers.ts'
 
@@ -23,16 +23,31 @@ export const mathFunctions: Functions = {
     roundTo(number, Number(digits), 'down'),
   ),
   round: define(['number', 'number?'], roundedType(true), (number, digits = 0) => round(number, Number(digits))),
+  cot: defineUnary((angle) => 1 / Math.tan(angle)),
   ln: defineUnary(Math.log),
   log: define(['number', 'number?'], DOUBLE, (one, other) =>
-    other === undefined ? Math.log(Number(one)) : Math.log(Number(other)) / Math.log(Number(one)),
+    other === undefined ? Math.log(Number(one)) : logarithm(Number(one), Number(other)),
   ),
   power: define(['number', 'number'], DOUBLE, (base, exponent) => Number(base) ** Number(exponent)),
   atan2: define(['number', 'number'], DOUBLE, (y, x) => Math.atan2(Number(y), Number(x))),
   radians: defineUnary(radians),
   degrees: defineUnary((angle) => angle * (180 / Math.PI)),
+  /** The input of `correlation`. */
+  'a correlation': define(['number', 'number'], arrayOf(DOUBLE), (x, y) => [Number(x), Number(y)]),
   pi: define([], DOUBLE, () => Math.PI),
-  geo_distance: define(['number', 'number', 'number', 'number', 'text?'], DOUBLE, distance),
+  geo_distance: define(
+    ['number', 'number', 'number', 'number', 'text?'],
+    DOUBLE,
+    (lat1, lon1, lat2, lon2, unit) =>
+      [lat1, lon1, lat2, lon2].some((degrees) => degrees === null)
+        ? null
+        : distance(lat1, lon1, lat2, lon2, unit ?? 'km'),
+    { acceptsNull: true },
+  ),
+}
+
+function logarithm(base: number, value: number): number {
+  return base <= 0 || base === 1 ? Number.NaN : Math.log(value) / Math.log(base)
 }
 
 /** Rounding can add a digit. With `roundsToInteger`, a double without a scale argument becomes an integer. */
@@ -59,7 +74,7 @@ function round(number: Numeric, digits: number): Numeric {
 }
 
 /** The haversine formula. */
-function distance(lat1: Numeric, lon1: Numeric, lat2: Numeric, lon2: Numeric, unit = 'km'): number {
+function distance(lat1: Numeric, lon1: Numeric, lat2: Numeric, lon2: Numeric, unit: string): number {
   const radius = /^(?:km|kilomet(?:er|re)s?)$/i.test(unit)
     ? EARTH_RADIUS_KM
     : /^mi(?:les?)?$/i.test(unit)

@@ -11,7 +11,7 @@ import { spend } from './work.ts'
 const MAX_CACHED_PATTERNS = 100
 const cache = new LruCache<string, Pattern>({ maxSize: MAX_CACHED_PATTERNS })
 
-const urlPart = (read: (url: URL) => string | null): SqlFunction =>
+export const urlPart = (read: (url: URL) => string | null): SqlFunction =>
   define(['text'], STRING, (text) => (isUrl(text) ? read(new URL(text)) || null : null))
 
 export const patternFunctions: Functions = {
@@ -40,7 +40,11 @@ export const patternFunctions: Functions = {
   }),
   url_extract_protocol: urlPart((url) => url.protocol.slice(0, -1)),
   url_extract_host: urlPart((url) => url.hostname),
-  url_extract_path: urlPart((url) => urlDecode(url.pathname)),
+  url_extract_path: define(['text'], STRING, (text) => {
+    if (!isUrl(text)) return null
+    // `URL` turns an empty path into a slash.
+    return /^[^/]*\/\/[^/?#]*(?:[?#]|$)/.test(text) ? '' : urlDecode(new URL(text).pathname)
+  }),
   url_extract_query: urlPart((url) => urlDecode(url.search.slice(1))),
   url_extract_fragment: urlPart((url) => urlDecode(url.hash.slice(1))),
   // `URL` hides a port that is the default of its protocol.
@@ -55,7 +59,7 @@ export const patternFunctions: Functions = {
   url_decode_param: define(['text'], STRING, (text) => urlDecode(text.replaceAll('+', ' '))),
 }
 
-const urlDecode = (text: string): string => withSqlErrors(() => decodeURIComponent(text))
+export const urlDecode = (text: string): string => withSqlErrors(() => decodeURIComponent(text))
 
 /** Converting an international host name to or from Punycode is quadratic. */
 function isUrl(text: string): boolean {

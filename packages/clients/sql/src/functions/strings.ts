@@ -1,6 +1,7 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
+import { withBytesOverload } from './bytes.ts'
 import { define, defineVariadic, type Functions, type Numeric, type SqlFunction } from './define.ts'
 import { isLike } from './like.ts'
 import { asText } from './text.ts'
@@ -9,6 +10,12 @@ import { spend, spendSearch } from './work.ts'
 /** The maximum length of any function's result. */
 const MAX_STRING_LENGTH = 16 * 1024 * 1024
 const STEPS_PER_OCCURRENCE = 3
+
+const unescapeUnicode = define(['text'], STRING, (text) =>
+  /^\\u[\da-f]{4}/i.test(text)
+    ? text.replaceAll(/\\u([\da-f]{4})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
+    : null,
+)
 
 export const stringFunctions: Functions = {
   ucase: define(['text'], STRING, (text) => text.toUpperCase()),
@@ -25,19 +32,38 @@ export const stringFunctions: Functions = {
     return text.replaceAll(old, () => by)
   }),
   /** Positions start at 1. Negative positions count from the end. */
-  substring: define(['text', 'number', 'number?'], STRING, (text, from, count) => {
-    const all = Array.from(text)
-    const start = Math.max(0, Number(from) < 0 ? all.length + Number(from) : Number(from) - 1)
-    return all.slice(start, count === undefined ? undefined : start + Math.max(0, Number(count))).join('')
-  }),
+  substring: withBytesOverload(
+    define(['text', 'number', 'number?'], STRING, (text, from, count) => {
+      const all = Array.from(text)
+      const start = Math.max(0, Number(from) < 0 ? all.length + Number(from) : Number(from) - 1)
+      return all.slice(start, count === undefined ? undefined : start + Math.max(0, Number(count))).join('')
+    }),
+  ),
   instr: define(['text', 'text', 'number?', 'number?'], INTEGER, position),
-  lpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padString('padStart', text, length, pad)),
-  rpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padString('padEnd', text, length, pad)),
-  chr: define(['number'], STRING, (code) => {
-    const point = Number(code)
-    return Number.isInteger(point) && point >= 0 && point <= 0x10ffff ? String.fromCodePoint(point) : null
-  }),
-  split: define(['text', 'text'], arrayOf(STRING), split),
+  lpad: withBytesOverload(
+    define(['text', 'number', 'text'], STRING, (text, length, pad) => padString('padStart', text, length, pad)),
+  ),
+  rpad: withBytesOverload(
+    define(['text', 'number', 'text'], STRING, (text, length, pad) => padString('padEnd', text, length, pad)),
+  ),
+  chr: {
+    ...define(['number'], STRING, (code) => {
+      const point = Number(code)
+      return Number.isInteger(point) && point >= 0 && point <= 0x10ffff ? String.fromCodePoint(point) : null
+    }),
+    overload: ([type]) => (type?.kind === 'STRING' ? unescapeUnicode : undefined),
+  },
+  elt: {
+    ...defineVariadic(STRING, (index, ...choices) => choices[Number(index) - 1] ?? null),
+    params: ['number', 'text?'],
+  },
+  field: {
+    ...defineVariadic(INTEGER, (text, ...choices) => (text === null ? 0 : choices.indexOf(text) + 1)),
+    params: ['text'],
+  },
+  split: withBytesOverload(
+    define(['text', 'text'], arrayOf(STRING), (text, by) => (text === '' ? [''] : split(text, by))),
+  ),
   split_part: define(['text', 'text', 'number'], STRING, (text, by, part) =>
     Number(part) === 0 ? null : (split(text, by).at(Number(part) - Number(Number(part) > 0)) ?? ''),
   ),
@@ -47,9 +73,11 @@ export const stringFunctions: Functions = {
     return Object.fromEntries(entries.flatMap(([key, value]) => (value === undefined ? [] : [[key!, value] as const])))
   }),
   starts_with: define(['text', 'text'], BOOLEAN, (text, start) => text.startsWith(start)),
-  concat: defineVariadic(STRING, (...parts) => joinStrings(parts)),
-  concat_ws: defineVariadic(STRING, (by = null, ...parts) => (by === null ? null : joinStrings(parts, asText(by)))),
-  '||': define(['any', 'any'], STRING, (left, right) => joinStrings([left, right])),
+  concat: withBytesOverload(defineVariadic(STRING, (...parts) => joinStrings(parts))),
+  concat_ws: withBytesOverload(
+    defineVariadic(STRING, (by = null, ...parts) => (by === null ? null : joinStrings(parts, asText(by)))),
+  ),
+  '||': withBytesOverload(define(['any', 'any'], STRING, (left, right) => joinStrings([left, right]))),
   like: define(['text', 'text', 'text?'], BOOLEAN, isLike),
   ilike: define(['text', 'text', 'text?'], BOOLEAN, (text, pattern, sign) =>
     isLike(foldCase(text), foldCase(pattern), sign && foldCase(sign)),
@@ -94,7 +122,7 @@ function countSeparators(text: string, separator: string): number {
   return count
 }
 
-function split(text: string, by: string): string[] {
+export function split(text: string, by: string): string[] {
   countSeparators(text, by)
   return by === '' ? Array.from(text) : text.split(by)
 }

@@ -5,7 +5,7 @@ import { BIGINT, DATE, INTEGER, NUMBER, type SqlType, STRING, TIME, TIMESTAMP } 
 import { define, type Functions, type SqlFunction } from './define.ts'
 import { withSqlErrors } from './numbers.ts'
 import { DAY_MS, NANOS_PER_MS, Time } from './time.ts'
-import { formatTime, parseWithPattern } from './time-patterns.ts'
+import { datePattern, formatTime, parseWithPattern } from './time-patterns.ts'
 
 const kindOf = (type: SqlType): Time['kind'] => type.kind.toLowerCase() as Time['kind']
 const addMs = ({ nanos }: Time, ms: number): Time => new Time('timestamp', nanos + Time.ofMs(ms).nanos)
@@ -17,6 +17,14 @@ const defineShift = (type: SqlType, sign: number): SqlFunction =>
       throw new SqlError(`unknown time unit ${unit}. Use milliseconds, seconds, minutes, hours or days`)
     return addMs(time, sign * Number(count) * ms).as(kindOf(type))
   })
+
+/** An unsupported pattern would make every row null, so the statement is refused instead. */
+const withPattern = (definition: SqlFunction): SqlFunction => ({
+  ...definition,
+  checkLiterals: ([, pattern]) => {
+    if (typeof pattern === 'string') datePattern(pattern)
+  },
+})
 
 const formatter = define(['time', 'text'], STRING, formatTime)
 const defineParser = (type: SqlType): SqlFunction =>
@@ -34,16 +42,18 @@ export const timeFunctions: Functions = {
   datesub: defineShift(DATE, -1),
   timeadd: defineShift(TIME, 1),
   timesub: defineShift(TIME, -1),
-  format_timestamp: define(['time', 'text', 'text?'], STRING, formatTime),
-  format_date: formatter,
-  format_time: formatter,
-  parse_timestamp: define(['text', 'text', 'text?'], TIMESTAMP, parseWithPattern),
-  parse_date: defineParser(DATE),
-  parse_time: defineParser(TIME),
-  stringtotimestamp: define(['text', 'text', 'text?'], BIGINT, (...args) => parseWithPattern(...args).ms),
-  stringtodate: define(['text', 'text'], INTEGER, (...args) => Math.floor(parseWithPattern(...args).ms / DAY_MS)),
-  datetostring: define(['number', 'text'], STRING, (days, pattern) =>
-    formatTime(Time.ofMs(Number(days) * DAY_MS), pattern),
+  format_timestamp: withPattern(define(['time', 'text', 'text?'], STRING, formatTime)),
+  format_date: withPattern(formatter),
+  format_time: withPattern(formatter),
+  parse_timestamp: withPattern(define(['text', 'text', 'text?'], TIMESTAMP, parseWithPattern)),
+  parse_date: withPattern(defineParser(DATE)),
+  parse_time: withPattern(defineParser(TIME)),
+  stringtotimestamp: withPattern(define(['text', 'text', 'text?'], BIGINT, (...args) => parseWithPattern(...args).ms)),
+  stringtodate: withPattern(
+    define(['text', 'text'], INTEGER, (...args) => Math.floor(parseWithPattern(...args).ms / DAY_MS)),
+  ),
+  datetostring: withPattern(
+    define(['number', 'text'], STRING, (days, pattern) => formatTime(Time.ofMs(Number(days) * DAY_MS), pattern)),
   ),
   from_unixtime: define(['number'], TIMESTAMP, (ms) => Time.ofMs(Number(ms))),
   from_days: define(['number'], DATE, (days) => Time.ofMs(Number(days) * DAY_MS).as('date')),

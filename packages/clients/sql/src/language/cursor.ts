@@ -1,6 +1,7 @@
 import { SqlError } from '../errors.ts'
 import type { Name } from './syntax.ts'
 import { MAX_TOKENS, type Token, tokenize } from './tokens.ts'
+import { unsupportedFeature } from './unsupported.ts'
 
 const MAX_NESTING = 100
 
@@ -45,6 +46,19 @@ export class Cursor {
     return (token?.type === 'word' || token?.type === 'symbol') && token.text.toLowerCase() === word
   }
 
+  /** True before a parenthesized list of several items, as opposed to a parenthesized expression. */
+  isAtTuple(): boolean {
+    if (!this.isAt('(')) return false
+    for (let ahead = 1, depth = 1; depth > 0 && this.#position + ahead < this.#tokens.length; ahead++) {
+      if (depth === 1 && this.isAt(',', ahead)) return true
+      // The commas of `::map<string, int>` do not separate items.
+      if (depth === 1 && this.isAt('::', ahead) && this.isAt('<', ahead + 2)) return false
+      if (this.isAt('(', ahead) || this.isAt('[', ahead)) depth++
+      if (this.isAt(')', ahead) || this.isAt(']', ahead)) depth--
+    }
+    return false
+  }
+
   /** Consumes these keywords or symbols if they all come next. */
   accept(...words: readonly string[]): boolean {
     if (!words.every((word, ahead) => this.isAt(word, ahead))) return false
@@ -64,6 +78,7 @@ export class Cursor {
   /** Consumes a name and records whether it was quoted. */
   identifier(what: string, example: string): Name {
     const { at, type } = this.next
+    if (type === 'number') throw new SqlError('a name that begins with a digit needs backquotes, for example `1st`', at)
     return { text: this.name(what, example), isQuoted: type === 'name', at }
   }
 
@@ -86,6 +101,9 @@ export class Cursor {
   fail(expected: string, example: string): never {
     const { type, at, end } = this.next
     const found = type === 'end' ? 'the query ends' : `there is ${this.query.slice(at, end)}`
-    throw new SqlError(`${found} where ${expected} should be. Write for example: ${example}`, at)
+    throw (
+      unsupportedFeature(this) ??
+      new SqlError(`${found} where ${expected} should be. Write for example: ${example}`, at)
+    )
   }
 }

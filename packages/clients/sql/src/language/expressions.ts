@@ -134,7 +134,7 @@ function operand(cursor: Cursor): Expression {
   if (cursor.accept('array', '[')) return call(cursor, at, 'array', ...list(cursor, ']'))
   if (cursor.accept('struct', '(')) return struct(cursor, at)
   if (cursor.accept('map', '(')) return map(cursor, at)
-  if (type === 'word' && cursor.isAt('(', 1)) return functionCall(cursor)
+  if (type === 'word' && word !== 'select' && cursor.isAt('(', 1)) return functionCall(cursor)
   const isClause = RESERVED.has(word) || cursor.isAt('by', 1)
   if ((type !== 'word' && type !== 'name') || isClause) return cursor.fail('an expression', EXAMPLE)
   return column(cursor)
@@ -150,7 +150,8 @@ function numberOrDuration(cursor: Cursor): Expression {
   return value(cursor, number, at, literalType(text))
 }
 
-function literalType(text: string): SqlType {
+/** The type of an unsigned numeric literal. */
+export function literalType(text: string): SqlType {
   if (/e/i.test(text)) return DOUBLE
   const { precision, scale, unscaled } = Decimal.of(text)
   if (text.includes('.') || unscaled >= 2n ** 63n) return decimal(Math.max(precision, scale), scale)
@@ -160,11 +161,13 @@ function literalType(text: string): SqlType {
 function struct(cursor: Cursor, at: number): Expression {
   const example = "struct(name := 'Ann', age := 30)"
   const names: Name[] = []
-  const args = cursor.list(() => {
-    names.push(cursor.identifier('the name of a field', example))
-    cursor.expect(':=', example)
-    return expression(cursor)
-  })
+  const args = cursor.isAt(')')
+    ? []
+    : cursor.list(() => {
+        names.push(cursor.identifier('the name of a field', example))
+        cursor.expect(':=', example)
+        return expression(cursor)
+      })
   cursor.expect(')', example)
   return callNode(cursor, at, { name: 'struct', args, names })
 }
@@ -244,6 +247,7 @@ function functionCall(cursor: Cursor): Expression {
     cursor.expect('from', 'extract(hour from _time)')
     return call(cursor, at, 'date_part', unit, ...list(cursor))
   }
+  if (name === 'cube_explode') return call(cursor, at, 'explode', call(cursor, at, 'cube of', ...list(cursor)))
   if (TAKES_UNIT.has(name)) {
     const unit = value(cursor, cursor.name('a unit of time', `${name}(days, 1, ...)`))
     cursor.expect(',', `${name}(days, 1, ...)`)

@@ -91,8 +91,8 @@ function parseClauses(cursor: Cursor): Clauses {
   for (;;) {
     if (acceptClause('where')) clauses.where = expression(cursor)
     else if (acceptClause('window')) clauses.window = window(cursor)
-    else if (acceptClause('group', 'by')) clauses.groupBy = cursor.list(expression)
-    else if (acceptClause('partition', 'by')) clauses.partitionBy = cursor.list(expression)
+    else if (acceptClause('group', 'by')) clauses.groupBy = keyExpressions(cursor)
+    else if (acceptClause('partition', 'by')) clauses.partitionBy = keyExpressions(cursor)
     else if (acceptClause('having')) clauses.having = expression(cursor)
     else if (acceptClause('order', 'by')) clauses.orderBy = cursor.list(order)
     else if (acceptClause('limit')) clauses.limit = limit(cursor)
@@ -100,6 +100,13 @@ function parseClauses(cursor: Cursor): Clauses {
     else if (acceptClause('emit', 'changes')) clauses.emit = 'changes'
     else return clauses
   }
+}
+
+function keyExpressions(cursor: Cursor): Expression[] {
+  const isTuple = cursor.isAtTuple() && cursor.accept('(')
+  const expressions = cursor.list(expression)
+  if (isTuple) cursor.expect(')', 'group by (region, product)')
+  return expressions
 }
 
 function order(cursor: Cursor): Order {

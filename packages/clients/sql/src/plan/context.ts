@@ -50,14 +50,18 @@ export function nullOnError<Input>(
       // If an outer budget is exhausted, its owner handles the error.
       if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget()))
         throw error
-      onProblem(`\`${text}\` is null for a row: ${error.message}`)
-      spend(STEPS_PER_ERROR)
+      reportFailure(onProblem, text, error)
       return null
     }
   }
 }
 
 const STEPS_PER_ERROR = 500
+
+export function reportFailure(onProblem: Context['onProblem'], text: string, error: SqlError): void {
+  onProblem(`\`${text}\` is null for a row: ${error.message}`)
+  spend(STEPS_PER_ERROR + text.length / 8)
+}
 
 /** A row's expressions share one budget. If it runs out, a row of a declared source is skipped and reported. */
 export function withRowBudget<T>({ scope, onProblem, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {

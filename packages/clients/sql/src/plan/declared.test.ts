@@ -20,9 +20,9 @@ const names = async (query: string): Promise<string> =>
 it.each([
   ['select total * 2, id, home->city, total + 1 from orders', 'KSQL_COL_0, ID key, CITY, KSQL_COL_1'],
   ['select id as a, as_value(id) as `b`, home->* from orders', 'A key, b, CITY, ZIP'],
-  ['select * from payments partition by order_id', 'ORDER_ID key, ID, PAID'],
-  ['select * from payments partition by paid + 1', 'KSQL_COL_0 key, ID, ORDER_ID, PAID'],
-  ['select * from payments partition by null', 'ID, ORDER_ID, PAID'],
+  ['select * from payments partition by order_id', 'ORDER_ID key, PAID, ID'],
+  ['select * from payments partition by paid + 1', 'KSQL_COL_0 key, ORDER_ID, PAID, ID'],
+  ['select * from payments partition by null', 'ORDER_ID, PAID, ID'],
   ['select * from buyers b join scores s on b.name = s.name', 'B_NAME key, B_CITY, B_AGE, S_NAME, S_SCORE'],
   ['select s.*, age from buyers b join scores s on b.name = s.name', 'S_NAME key, S_SCORE, AGE'],
   ['select o.id, p.id, paid from orders o join payments p within 1 hour on o.id = order_id', 'O_ID key, P_ID, PAID'],

@@ -1,14 +1,15 @@
 import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
-import { cast } from '../functions/casts.ts'
+import { cast, shortTextOf, textOf } from '../functions/casts.ts'
 import { functionNamed, functionNames } from '../functions/functions.ts'
 import { withSqlErrors } from '../functions/numbers.ts'
 import { Time } from '../functions/time.ts'
-import { chargeFor, spend } from '../functions/work.ts'
+import { chargeFor, spend, WorkLimitError } from '../functions/work.ts'
 import { type CallExpression, type ColumnExpression, declaredName, type Expression } from '../language/syntax.ts'
 import { ANY, BOOLEAN, commonType, structOf, TIMESTAMP } from '../types/type.ts'
-import { checkKind, compileCall } from './calls.ts'
+import { checkKind, compileCall, resolveFunction } from './calls.ts'
 import { type CompiledExpression, fieldOf } from './fields.ts'
+import { withImplicitCasts } from './implicit-casts.ts'
 import { compileLambdaCall, LAMBDA_FUNCTIONS } from './lambdas.ts'
 import { OPERATORS, operator } from './operators.ts'
 
@@ -21,6 +22,10 @@ export interface Resolver<Input> {
   readonly now: () => number
   /** True if the query is over a declared source. */
   readonly isTyped: boolean
+  /** True for a persistent query of dialect 1. See `legacy.ts`. */
+  readonly isLegacy?: boolean
+  /** If set, a function or cast that fails is reported here and yields null, and the enclosing expression continues. */
+  readonly onCallError?: (text: string, error: SqlError) => void
 }
 
 const SPECIAL_FORMS = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
@@ -55,8 +60,31 @@ export function compileExpression<Input>(expression: Expression, resolver: Resol
   if (LAMBDA_FUNCTIONS.includes(name)) return compileLambdaCall(expression, resolver, compileExpression)
   // Check the name first, or an unknown aggregate would be reported as an argument error.
   checkName(expression)
-  const args = expression.args.map((arg) => compileExpression(arg, resolver))
-  return { isSampled: args.some((arg) => arg.isSampled), ...compileOperation(expression, args, resolver) }
+  const compile = (arg: Expression): CompiledExpression<Input> => compileExpression(arg, resolver)
+  const given = expression.args.map(compile)
+  const args = resolver.isTyped && !resolver.isLegacy ? withImplicitCasts(expression, given, compile) : given
+  const compiled = { isSampled: args.some((arg) => arg.isSampled), ...compileOperation(expression, args, resolver) }
+  return containErrors(expression, compiled, resolver)
+}
+
+function containErrors<Input>(
+  { name, text }: CallExpression,
+  compiled: CompiledExpression<Input>,
+  { onCallError }: Resolver<Input>,
+): CompiledExpression<Input> {
+  if (onCallError === undefined || (name !== 'cast' && functionNamed(name) === undefined)) return compiled
+  return {
+    ...compiled,
+    evaluate: (input) => {
+      try {
+        return compiled.evaluate(input)
+      } catch (error) {
+        if (!(error instanceof SqlError) || error instanceof WorkLimitError) throw error
+        onCallError(text, error)
+        return null
+      }
+    },
+  }
 }
 
 /** For `where` and `having`. */
@@ -69,7 +97,7 @@ export function condition<Input>(expression: Expression, resolver: Resolver<Inpu
 function compileOperation<Input>(
   call: CallExpression,
   args: readonly CompiledExpression<Input>[],
-  { isTyped }: Resolver<Input>,
+  { isTyped, isLegacy = false }: Resolver<Input>,
 ): CompiledExpression<Input> {
   const { name, names = [] } = call
   const first = args[0]!
@@ -81,9 +109,12 @@ function compileOperation<Input>(
     return {
       type: call.to!,
       isSampled: false,
-      evaluate: (input) => withSqlErrors(() => cast(chargeFor(first.evaluate(input)), first.type, call.to!)),
+      evaluate: (input) =>
+        withSqlErrors(() =>
+          cast(chargeFor(first.evaluate(input)), first.type, call.to!, isTyped && !isLegacy ? shortTextOf : textOf),
+        ),
     }
-  if (name !== 'struct') return compileCall(call, args)
+  if (name !== 'struct') return compileCall(call, args, resolveFunction(call, args, isLegacy))
   const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
   return {
     type: chargeFor(structOf(fields.map(({ name, type }) => ({ name, type })))),
@@ -134,6 +165,11 @@ function compileCase<Input>(
 
 function checkName({ name, at }: CallExpression): void {
   if (name === 'lambda') throw new SqlError(`only ${LAMBDA_FUNCTIONS.join(', ')} take a lambda`, at)
+  if (name === 'stddev_samp')
+    throw new SqlError(
+      'stddev_samp is not supported, because ksqlDB returns the variance for it. Use stddev_sample(x), or power(stddev_sample(x), 2) for the variance',
+      at,
+    )
   if (name === 'explode')
     throw new SqlError('explode can only be in the columns of a query over a stream without groups', at)
   if (aggregateNames.includes(name))

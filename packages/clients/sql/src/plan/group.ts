@@ -3,6 +3,7 @@ import { type Aggregate, aggregateNamed, aggregateNames } from '../functions/agg
 import { Time } from '../functions/time.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
+import { packArguments } from './aggregate-arguments.ts'
 import { checkKind } from './calls.ts'
 import { type Context, identity, type KeyPart, nullOnError } from './context.ts'
 import { compileExpression, type Resolver } from './evaluate.ts'
@@ -97,7 +98,8 @@ export class Grouping {
     if (expression.type === 'column' && this.#inputKind === 'windows')
       return WINDOW_BOUNDS.get(expression.text.toLowerCase())
     if (expression.type !== 'call' || !aggregateNames.includes(expression.name)) return undefined
-    if (!this.#compiledAggregates.has(id)) this.#compiledAggregates.set(id, this.#compileAggregate(expression))
+    if (!this.#compiledAggregates.has(id))
+      this.#compiledAggregates.set(id, this.#compileAggregate(packArguments(expression)))
     return this.#compiledAggregates.get(id)
   }
 
@@ -117,7 +119,8 @@ export class Grouping {
     if (NUMERIC_AGGREGATES.includes(name)) checkKind('number', typed, arg!, name)
     const aggregate = factory(typed.type, options)
     if (this.#inputKind === 'table' && aggregate.remove === undefined) {
-      const advice = 'Over a table, there are count, sum, avg, stddev_sample, collect_list and histogram'
+      const advice =
+        'Over a table, there are count, sum, sum_list, avg, stddev_sample, correlation, attr, collect_list and histogram'
       throw new SqlError(`${name} cannot retract the old value of a row. ${advice}`, at)
     }
     const stateIndex =

@@ -44,12 +44,13 @@ export function compileLambdaCall<Input>(
   const compileOverItems = (
     type: SqlType,
     use: (input: Input, items: Value[][]) => Value,
+    ifNull: (input: Input) => Value = () => null,
   ): CompiledExpression<Input> => ({
     type,
     isSampled: collection.isSampled,
     evaluate: (input) => {
       const given = collection.evaluate(input)
-      if (given === null) return null
+      if (given === null) return ifNull(input)
       const value = coerceArgument(kind, given, args[0]!, name)
       const items = isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one])
       return use(input, items)
@@ -62,8 +63,11 @@ export function compileLambdaCall<Input>(
     // The result may be wider than the first state: 0 plus a double is a double.
     const state = commonType([first.type, lambda(last, [first.type, ...item]).type]) ?? ANY
     const { type, run } = lambda(last, [state, ...item])
-    return compileOverItems(type, (input, items) =>
-      items.reduce((accumulator: Value, one) => run(input, [accumulator, ...one]), first.evaluate(input)),
+    return compileOverItems(
+      type,
+      (input, items) =>
+        items.reduce((accumulator: Value, one) => run(input, [accumulator, ...one]), first.evaluate(input)),
+      resolver.isLegacy ? undefined : first.evaluate,
     )
   }
   const lambdas = args.slice(1).map((one) => lambda(one, item))

@@ -1,6 +1,6 @@
 /** The columns of a result: their names, their types, and which of them are the key. */
 
-import { type Column, isTyped } from '../catalog/source.ts'
+import { type Column, isTyped, keyColumns } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
 import { chargeFor } from '../functions/work.ts'
@@ -53,14 +53,7 @@ export function projection<Input>(
   context: Context,
   { resolver, keys, expand }: ProjectionOptions<Input>,
 ): Projection<Input> {
-  let unnamed = 0
-  const nameOf = ({ name, expression }: SelectItem): string => {
-    if (name !== null) return resolver.isTyped ? declaredName(name) : name.text
-    return (
-      implicitName(expression, context) ??
-      (resolver.isTyped ? `KSQL_COL_${unnamed++}` : expression.text.replaceAll(/\s+/g, ' '))
-    )
-  }
+  const nameOf = columnNamer(context)
   const parts = items.map((item): Expansion<Input> => {
     if (isStar(item)) return item.struct === null ? expand(item) : fieldsOf(item.struct, resolver)
     const { expression } = item
@@ -109,6 +102,27 @@ export function projection<Input>(
           .flatMap((read) => read(input, key))
           .map(([name, value]) => [name, value instanceof Time ? String(value) : value]),
       ),
+  }
+}
+
+/** Names the select items in order. As in ksqlDB, a generated name avoids the columns of the sources. */
+function columnNamer(context: Context): (item: SelectItem) => string {
+  const { isTyped, isLegacy } = context.resolver
+  const taken = new Set(isLegacy ? [] : context.scope.sources.flatMap(({ columns }) => columns.map(({ name }) => name)))
+  const nextSuffix = new Map<string | null, number>()
+  const generate = (field: string | null): string => {
+    for (let suffix = nextSuffix.get(field) ?? 0; ; suffix++) {
+      const name = field !== null && suffix === 0 ? field : `${field ?? 'KSQL_COL'}_${suffix}`
+      if (taken.has(name)) continue
+      nextSuffix.set(field, suffix + 1)
+      return name
+    }
+  }
+  return ({ name, expression }) => {
+    if (name !== null) return isTyped ? declaredName(name) : name.text
+    const implicit = implicitName(expression, context)
+    if (!isTyped) return implicit ?? expression.text.replaceAll(/\s+/g, ' ')
+    return expression.type === 'column' ? implicit! : generate(implicit)
   }
 }
 
@@ -182,9 +196,11 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
         text: key.name,
       },
   )
-  return {
-    columns: scope.sources.length > 1 && first[0]?.name !== ROW_KEY ? columns : [...new Set([...first, ...columns])],
-  }
+  if (scope.sources.length > 1)
+    return { columns: first[0]?.name === ROW_KEY ? [...new Set([...first, ...columns])] : columns }
+  // After `partition by`, the former key columns follow the value columns.
+  const keyCount = keyColumns(scope.sources[0]!).length
+  return { columns: [...new Set([...first, ...columns.slice(keyCount), ...columns])] }
 }
 
 /** A duplicate field name is prefixed with its source. */

@@ -1,6 +1,6 @@
 import { string } from '@ottla/client'
 import { type KStream, keyValueStore, type Processor, StreamsBuilder, StreamsError } from '@ottla/streams'
-import type { Source } from '../catalog/source.ts'
+import { type Source, valueColumns } from '../catalog/source.ts'
 import { type ProblemListener, SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
@@ -14,6 +14,7 @@ import {
   keyValues,
   nullOnError,
   RESULTS_STORE,
+  reportFailure,
   withRowBudget,
 } from './context.ts'
 import { compileExpression, condition, type Resolver } from './evaluate.ts'
@@ -23,7 +24,7 @@ import { type PlanOutput, planAggregation } from './grouped-query.ts'
 import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation, resolverWithKeys } from './join.ts'
 import { allColumns, implicitName, projection } from './projection.ts'
 import type { Result, Row, Rows } from './row.ts'
-import { Scope } from './scope.ts'
+import { columnIdentity, Scope } from './scope.ts'
 
 /** In a table, a result replaces the last one with the same key. In a stream, each result is a new row. */
 export interface QueryPlan extends PlanOutput {
@@ -42,6 +43,8 @@ export interface PlanOptions {
   /** Reads the source at index `at`. */
   readonly read: (builder: StreamsBuilder, at: number) => KStream<string, Row>
   readonly now: () => number
+  /** The dialect of a stored query. Default: the current one. */
+  readonly dialect?: number
   /** Receives non-fatal errors. */
   readonly onProblem: ProblemListener
   /** Receives the cost of each evaluation. Throwing anything but SqlError aborts the query. */
@@ -66,14 +69,23 @@ export function planQuery(parsed: Select, options: PlanOptions): QueryPlan {
   }
 }
 
-function plan(
-  parsed: Select,
-  { sources, read, now, onProblem, onSteps, lifetime, firstVersionTime }: PlanOptions,
-): QueryPlan {
+function rowResolver(scope: Scope, { dialect, now, onProblem }: PlanOptions): Resolver<Rows> {
+  const isLegacy = dialect === 1
+  return {
+    column: (column) => scope.column(column),
+    now,
+    isTyped: scope.isTyped,
+    isLegacy,
+    ...(scope.isTyped && !isLegacy && { onCallError: (text, error) => reportFailure(onProblem, text, error) }),
+  }
+}
+
+function plan(parsed: Select, options: PlanOptions): QueryPlan {
+  const { sources, read, onProblem, onSteps, lifetime, firstVersionTime } = options
   const scope = new Scope(parsed, sources)
   const select = scope.isTyped ? parsed : withWindowStart(parsed)
   const builder = new StreamsBuilder({ value: typedJson })
-  const resolver: Resolver<Rows> = { column: (column) => scope.column(column), now, isTyped: scope.isTyped }
+  const resolver = rowResolver(scope, options)
   const isBatch = lifetime === 'ends' && select.emit === null
   const base: Context = {
     builder,
@@ -223,12 +235,18 @@ function applyWhere(relation: Relation, select: Select, context: Context): Relat
 
 /** `partition by null` has no key. */
 function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
+  const values = new Set(valueColumns(context.scope.sources[0]!).map(({ name }) => columnIdentity(0, name)))
+  const usesValue = (node: Expression): boolean =>
+    node.type === 'call' ? node.args.some(usesValue) : values.has(identity(node, context.scope))
   return by
     .filter((expression) => expression.type !== 'value' || expression.value !== null)
     .map((expression, at) => {
       const typed = compileExpression(expression, context.resolver)
       const name = implicitName(expression, context) ?? `KSQL_COL_${at}`
-      const evaluate = (rows: Rows): Value => coerce(typed.evaluate(rows), typed.type, 'the key')
+      // A tombstone has no value columns to compute a key from.
+      const readsValue = !context.resolver.isLegacy && usesValue(expression)
+      const evaluate = (rows: Rows): Value =>
+        readsValue && rows[0]?.value === null ? null : coerce(typed.evaluate(rows), typed.type, 'the key')
       return {
         ...typed,
         evaluate: nullOnError(context, context.scope.isTyped ? { ...typed, evaluate } : typed, expression.text),

@@ -213,7 +213,7 @@ it.each([
     "create stream x (n int) with (kafka_topic = 'base', value_format = 'json', retention_ms = 5)",
     'its RETENTION_MS is',
   ],
-  [declare('stream x (n int)', 'x', "value_format = 'json', value_schema_id = 1"), 'VALUE_SCHEMA_ID is not supported'],
+  [declare('stream x (n int)', 'x', "value_format = 'json', value_schema_id = 1"), 'VALUE_SCHEMA_ID is for AVRO'],
   [declare('stream x (n int)', 'x', "value_format = 'xml'"), 'needs VALUE_FORMAT with one of'],
   [declare('stream x', 'x', "value_format = 'avro'"), 'the registry has no AVRO schema for x-value'],
   [declare('table x (n int)', 'x'), 'a table needs a key'],

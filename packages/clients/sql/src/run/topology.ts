@@ -72,6 +72,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     withSourceLocation(statement, () =>
       planQuery(select, {
         sources,
+        dialect: query.dialect ?? 1,
         read,
         now,
         onProblem,

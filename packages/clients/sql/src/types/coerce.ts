@@ -9,13 +9,17 @@ import { asText } from '../functions/text.ts'
 import { DAY_MS, Time, timeOf } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
-import { type Field, type SqlType, typeText } from './type.ts'
+import { type Field, type SqlType, STRING, typeText } from './type.ts'
+
+/** Replaces a format's own representation of a value. It is applied at every level, before the conversion. */
+export type Unwrap = (value: Value, type: SqlType) => Value
 
 /** Accepts numeric strings as numbers, JSON as a string, and a mask as any type. Throws BadRecord. */
-export function coerce(value: Value, type: SqlType, path: string): Value {
+export function coerce(given: Value, type: SqlType, path: string, unwrap?: Unwrap): Value {
+  const value = unwrap === undefined ? given : unwrap(given, type)
   if (value === null || value === MASKED) return value
   try {
-    const result = convert(value, type, path)
+    const result = convert(value, type, path, unwrap)
     if (result !== null) return result
   } catch (error) {
     // For example, a number has too many digits.
@@ -25,17 +29,17 @@ export function coerce(value: Value, type: SqlType, path: string): Value {
 }
 
 /** Coerces an object's fields, matching names case-insensitively. Missing fields become null. */
-export function coerceFields(value: JsonObject, fields: readonly Field[], path = ''): JsonObject {
+export function coerceFields(value: JsonObject, fields: readonly Field[], path = '', unwrap?: Unwrap): JsonObject {
   let upper: ReadonlyMap<string, Value> | undefined
   const find = (name: string): Value => {
     if (Object.hasOwn(value, name)) return value[name]!
     upper ??= new Map(Object.entries(value).map(([key, one]) => [key.toUpperCase(), one]))
     return upper.get(name.toUpperCase()) ?? null
   }
-  return Object.fromEntries(fields.map(({ name, type }) => [name, coerce(find(name), type, path + name)]))
+  return Object.fromEntries(fields.map(({ name, type }) => [name, coerce(find(name), type, path + name, unwrap)]))
 }
 
-function convert(value: Exclude<Value, null>, type: SqlType, path: string): Value {
+function convert(value: Exclude<Value, null>, type: SqlType, path: string, unwrap?: Unwrap): Value {
   switch (type.kind) {
     case 'ANY':
       return value
@@ -61,15 +65,27 @@ function convert(value: Exclude<Value, null>, type: SqlType, path: string): Valu
     case 'TIMESTAMP':
       return timeAs(value, 'timestamp')
     case 'ARRAY':
-      return Array.isArray(value) ? value.map((one: Value) => coerce(one, type.item, `an item of ${path}`)) : null
-    case 'MAP':
-      if (!isObject(value)) return null
-      return Object.fromEntries(
-        Object.entries(value).map(([key, one]) => [key, coerce(one, type.item, `a value of ${path}`)]),
+      return Array.isArray(value)
+        ? value.map((one: Value) => coerce(one, type.item, `an item of ${path}`, unwrap))
+        : null
+    case 'MAP': {
+      const entries = mapEntries(value, unwrap)
+      return (
+        entries &&
+        Object.fromEntries(entries.map(([key, one]) => [key, coerce(one, type.item, `a value of ${path}`, unwrap)]))
       )
+    }
     case 'STRUCT':
-      return isObject(value) ? coerceFields(value, type.fields, `${path}->`) : null
+      return isObject(value) ? coerceFields(value, type.fields, `${path}->`, unwrap) : null
   }
+}
+
+/** ksqlDB and Kafka Connect write a map as a list of `key` and `value` pairs. */
+function mapEntries(value: Value, unwrap: Unwrap = (key) => key): [string, Value][] | null {
+  if (isObject(value)) return Object.entries(value)
+  const isEntry = (item: Value): item is JsonObject => isObject(item) && Object.hasOwn(item, 'key')
+  if (!Array.isArray(value) || !value.every(isEntry)) return null
+  return value.map((entry) => [asText(unwrap(entry['key']!, STRING)), entry['value'] ?? null])
 }
 
 export function isNotFinite(value: Value): boolean {

@@ -39,6 +39,7 @@ export const structOf = (fields: readonly Field[]): SqlType => ({
 export const isInteger = ({ kind }: SqlType): boolean => kind === 'INTEGER' || kind === 'BIGINT'
 export const isNumeric = (type: SqlType): boolean => isInteger(type) || ['DOUBLE', 'DECIMAL'].includes(type.kind)
 export const isTime = ({ kind }: SqlType): boolean => kind === 'DATE' || kind === 'TIME' || kind === 'TIMESTAMP'
+export const isNested = (type: SqlType): boolean => 'item' in type || type.kind === 'STRUCT'
 
 /** The type of the items of an array, or of the values of a map. */
 export function itemOf(type: SqlType | undefined): SqlType {

@@ -1,0 +1,42 @@
+import type { Value } from '../language/syntax.ts'
+import { DOUBLE } from '../types/type.ts'
+import type { AggregateFactory } from './aggregates.ts'
+
+/** The count, the means, and the sums of products of deviations. Raw sums would lose precision for large values. */
+type Comoments = readonly [count: number, meanX: number, meanY: number, xx: number, yy: number, xy: number]
+
+const EMPTY: Comoments = [0, 0, 0, 0, 0, 0]
+
+function merge([count, meanX, meanY, xx, yy, xy]: Comoments, other: Comoments): Comoments {
+  const total = count + other[0]
+  if (total === 0) return EMPTY
+  const [dx, dy] = [other[1] - meanX, other[2] - meanY]
+  const share = other[0] / total
+  const weight = count * share
+  return [
+    total,
+    meanX + dx * share,
+    meanY + dy * share,
+    xx + other[3] + dx * dx * weight,
+    yy + other[4] + dy * dy * weight,
+    xy + other[5] + dx * dy * weight,
+  ]
+}
+
+function update(state: Value, pair: Value, count: 1 | -1): Comoments {
+  const [x, y] = pair as readonly [number, number]
+  return merge(state as Comoments, [count, x, y, 0, 0, 0])
+}
+
+/** Pearson's coefficient of `[x, y]` pairs. NaN if it is undefined. */
+export const correlation: AggregateFactory = () => ({
+  type: DOUBLE,
+  initial: () => EMPTY,
+  add: (state, pair) => update(state, pair, 1),
+  remove: (state, pair) => update(state, pair, -1),
+  merge: (state, other) => merge(state as Comoments, other as Comoments),
+  result: (state) => {
+    const [count, , , xx, yy, xy] = state as Comoments
+    return count < 2 ? Number.NaN : xy / Math.sqrt(xx * yy)
+  },
+})

@@ -1,0 +1,33 @@
+import { SqlError } from '../errors.ts'
+import type { Cursor } from './cursor.ts'
+
+const SPLIT_QUERY = 'Create a stream or table from the inner query, and select from that'
+const UNION = 'UNION is not supported. Use "insert into ... select" to merge streams'
+
+/** Standard SQL that this dialect lacks, by the tokens that identify it. `?` is any token. */
+const FEATURES: Readonly<Record<string, string>> = {
+  '( select': `subqueries are not supported. ${SPLIT_QUERY}`,
+  'with ? as (': `common table expressions (WITH) are not supported. ${SPLIT_QUERY}`,
+  ') over': 'window functions (OVER) are not supported. Use "group by" with a "window" clause, or topk',
+  'filter ( where': 'FILTER (WHERE ...) is not supported. Write for example count(case when total > 100 then 1 end)',
+  'union select': UNION,
+  'union all': UNION,
+  'union distinct': UNION,
+  'intersect select': 'INTERSECT is not supported. Use a join',
+  'except select': 'EXCEPT is not supported. Use a left join',
+  'using (': 'JOIN ... USING is not supported. Write the condition with "on"',
+  'grouping sets': 'GROUPING SETS is not supported. Use cube_explode',
+}
+
+/**
+ * Explains a syntax error that is caused by such a feature. Its keywords are not reserved, so the parser may already
+ * have consumed two tokens of it, for example as an alias.
+ */
+export function unsupportedFeature(cursor: Cursor): SqlError | null {
+  for (const [tokens, message] of Object.entries(FEATURES)) {
+    const startsAt = (start: number): boolean =>
+      tokens.split(' ').every((token, at) => token === '?' || cursor.isAt(token, start + at))
+    if ([0, -1, -2].some(startsAt)) return new SqlError(message, cursor.next.at)
+  }
+  return null
+}
