@@ -1,4 +1,4 @@
-import type { Timer } from '@ottla/base'
+import type { Timer, Uuid } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Kafka } from '../kafka.ts'
@@ -22,6 +22,8 @@ export interface PartitionRange extends TopicPartition {
    * since been truncated below `from`, even if it has grown again.
    */
   readonly observedEpoch?: number
+  /** For such a range: the topic that was read before. The read fails if the topic has been recreated since. */
+  readonly topicId?: Uuid | undefined
 }
 
 export interface ReadOptions extends FetchOptions {
@@ -81,12 +83,12 @@ export async function readRanges(
   const stopCheckingEnds = watchLogEnds(kafka, unfinished, guard)
   try {
     await consumer.run({
-      eachBatch: async ({ records }) => {
+      eachBatch: async ({ records, log }) => {
         busy = true
         const { topic, partition } = records[0]!
         const key = `${topic}/${partition}`
         const range = unfinished.get(key)
-        if (range !== undefined && (await guard.checkBatch(range, records[0]!))) {
+        if (range !== undefined && (await guard.checkBatch(range, records[0]!, log))) {
           const { to } = range
           const inRange = to === null ? records : records.filter(({ offset }) => offset < to)
           if (inRange.length > 0 && (await each(inRange)) !== null) consumer.stop()

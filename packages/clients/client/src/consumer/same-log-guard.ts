@@ -1,3 +1,4 @@
+import { compareLogs, type LogIdentity, type Uuid } from '@ottla/base'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { findTruncation } from '../engine/truncation.ts'
@@ -9,6 +10,7 @@ import type { ConsumerRecord } from './record.ts'
 interface RangeStart extends TopicPartition {
   readonly from: number
   readonly observedEpoch?: number
+  readonly topicId?: Uuid | undefined
 }
 
 /** Fails a read whose log is truncated or recreated. Retention only shortens the same log, and is tolerated. */
@@ -40,11 +42,15 @@ export class SameLogGuard {
   }
 
   /** Like `checkPosition`, and verifies the range's start. After its first batch, the consumer detects truncations. */
-  async checkBatch(range: RangeStart, first: ConsumerRecord): Promise<boolean> {
+  async checkBatch(range: RangeStart, first: ConsumerRecord, log: LogIdentity): Promise<boolean> {
     if (!this.checkPosition(range, first.offset)) return false
     if (this.#started.has(range)) return true
     this.#started.add(range)
-    const { topic, partition, from: offset, observedEpoch: leaderEpoch } = range
+    const { topic, partition, from: offset, observedEpoch: leaderEpoch, topicId = log.topicId } = range
+    if (offset > 0 && compareLogs({ ...log, topicId }, log) === 'recreated-topic') {
+      this.#fail({ topic, partition, offset, reason: 'recreated' })
+      return false
+    }
     if (leaderEpoch === undefined || first.leaderEpoch <= leaderEpoch) return true
     const position = { partition, offset, leaderEpoch }
     if ((await findTruncation(this.#engine, topic, position, { isObservedEpoch: true })) === null) return true
@@ -53,7 +59,11 @@ export class SameLogGuard {
   }
 
   onTruncated({ topic, partition }: TopicPartition, offset: number): void {
-    this.#failure ??= changedLogError({ topic, partition, offset, reason: 'truncated' })
+    this.#fail({ topic, partition, offset, reason: 'truncated' })
+  }
+
+  #fail(reset: PositionReset): void {
+    this.#failure ??= changedLogError(reset)
     this.#stopReading()
   }
 

@@ -1,3 +1,4 @@
+import type { Uuid } from '@ottla/base'
 import type { Kafka, PartitionOffset } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
 import type { Start } from '../language/syntax.ts'
@@ -5,7 +6,7 @@ import type { Start } from '../language/syntax.ts'
 /** The log start offset and last stable offset of each partition of a topic. */
 export interface Bounds {
   readonly starts: readonly PartitionOffset[]
-  readonly ends: readonly (PartitionOffset & { readonly leaderEpoch: number })[]
+  readonly ends: readonly (PartitionOffset & { readonly leaderEpoch: number; readonly topicId: Uuid | undefined })[]
 }
 
 export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
@@ -15,7 +16,8 @@ export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
     // Records of open transactions do not count as existing yet.
     offsets.listEnds([topic], { isolation: 'committed' }),
   ])
-  return { starts, ends }
+  const topicId = kafka.engine.metadata.topic(topic)?.id
+  return { starts, ends: ends.map((end) => ({ ...end, topicId })) }
 }
 
 /** The existing records of a topic, beginning at `start`. */

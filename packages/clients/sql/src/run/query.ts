@@ -221,12 +221,12 @@ export class Query {
     const requiresSameLog = this.kind !== 'stream'
     const liveRanges = bounds
       .flatMap(({ ends }) => ends)
-      .map(({ topic, partition, offset, leaderEpoch }) => ({
+      .map(({ topic, partition, offset, leaderEpoch, topicId }) => ({
         topic,
         partition,
         from: offset,
         to: null,
-        ...(requiresSameLog && { observedEpoch: leaderEpoch }),
+        ...(requiresSameLog && { observedEpoch: leaderEpoch, topicId }),
       }))
     await this.#follow(distinct(liveRanges), all, view, {
       ...readOptions,

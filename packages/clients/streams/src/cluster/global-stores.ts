@@ -63,12 +63,14 @@ export class GlobalStores {
       from: starts[at]!.offset,
       to: offset,
     }))
+    const topicIds = ends.map(({ topic }) => kafka.engine.metadata.topic(topic)?.id)
     await readRanges(kafka, restoreRanges, apply, isolation)
     const followRanges = restoreRanges.map((range, at) => ({
       ...range,
       from: range.to,
       to: null,
       observedEpoch: ends[at]!.leaderEpoch,
+      topicId: topicIds[at],
     }))
     const options = { ...isolation, signal: this.#stop.signal, includesNewPartitions: true, requiresSameLog: true }
     this.#following = readRanges(kafka, followRanges, apply, options).catch((error: Error) => {
