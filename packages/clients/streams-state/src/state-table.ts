@@ -1,4 +1,4 @@
-import { assert, SortedMap } from '@ottla/base'
+import { assert, retainable, SortedMap } from '@ottla/base'
 import { type Database, deleteRowsBefore, type Row, readRow, readRows, type Value, writeRow } from './stored-rows.ts'
 
 /** The changelog position up to which a table is complete. */
@@ -62,7 +62,7 @@ export class StateTable {
   /** `value` null deletes the key. */
   set(id: string, value: Buffer | null, timestamp: number): void {
     const { size } = this.#changes
-    this.#changes.set(id, value === null ? null : { value, timestamp })
+    this.#changes.set(id, value === null ? null : { value: retainable(value), timestamp })
     if (this.#changes.size > size) this.changedBytes += CHANGE_OVERHEAD_BYTES + id.length + (value?.length ?? 0)
   }
 

@@ -106,6 +106,7 @@ export {
   readFailureCause,
 } from './registry-connection.ts'
 export { responseText } from './response-text.ts'
+export { retainable } from './retain.ts'
 export type {
   BearerToken,
   CustomSasl,

@@ -1,4 +1,4 @@
-import { SortedMap } from '@ottla/base'
+import { retainable, SortedMap } from '@ottla/base'
 import type { Stored } from './store.ts'
 
 export interface Row extends Stored {
@@ -94,7 +94,7 @@ export class MemoryTable implements Table {
 
   set(id: string, value: Buffer | null, timestamp: number): void {
     if (value === null) this.#rows.delete(id)
-    else this.#rows.set(id, { id, value, timestamp })
+    else this.#rows.set(id, { id, value: retainable(value), timestamp })
   }
 
   *range(from: string, to: string): Generator<Row> {
