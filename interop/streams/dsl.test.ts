@@ -124,6 +124,8 @@ function hasSameRecords(name: string, mode: string): boolean {
   if (mode === 'evictions') return /^(?:tumbling|hopping|unlimited) windows$|^suppress until windows close$/.test(name)
   // Java's cache still has windows that its store has forgotten.
   if (name === 'cogroup with windows') return mode === 'no cache'
+  // Only here do responses become stale. Ottla then subscribes again, which also shifts the driver's later commits.
+  if (name === 'joins by a foreign key') return mode !== 'few commits'
   // Java joins with values that have not left the cache. In the first topology, it keeps a row that was deleted.
   return mode !== 'few commits' || !['joins of two tables', 'join with joined tables'].includes(name)
 }

@@ -69,7 +69,7 @@ export function joinForeignKey<K, V, F, O, R>(
     partitioner: (_key, value) => (value as SubscriptionResponse<O>).partition,
   })
   const resolve = named('-subscription-response-resolver', `${PREFIX}SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR-`)
-  const join = steps.joinResponse(left.view, hash, joiner, isLeft)
+  const join = steps.joinResponse(left.view, hash, joiner, isLeft, { step: registration, foreignKeyOf })
   const parent = graph.add(joinStep(resolve, join, responseSource, left.view))
 
   const name = named('-result', `${PREFIX}OUTPUT-`)

@@ -3,6 +3,7 @@
 import { bytes, type Serde } from '@ottla/client'
 import { murmur3 } from '../murmur3.ts'
 import type { StreamRecord } from '../record.ts'
+import { identityOf } from '../runtime/ordered-calls.ts'
 import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
 import type { SubscriptionStore } from '../state/subscription-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
@@ -24,6 +25,11 @@ export function hashWith<V>(value: Serde<V>, topic: string): HashRow<V> {
   }
 }
 
+interface RowChange<V> extends Change<V> {
+  /** Set if the row has not changed, but needs a response even if its foreign key has no match. */
+  readonly isRetry?: boolean
+}
+
 /** Each change of a row of the first table subscribes to its foreign key, and ends the subscription to the old one. */
 export function subscribe<K, V, F>(
   foreignKeyOf: (key: K, value: V) => Awaitable<F | null | undefined>,
@@ -36,7 +42,7 @@ export function subscribe<K, V, F>(
     const codec = context.codecOf(foreign.topic)({ key: foreign.key, value: bytes() }, '-fk')
     const isSame = (one: F, other: F | null): boolean => other !== null && codec.idOf(one) === codec.idOf(other)
     return (record) => {
-      const { key, value: change, origin } = record as StreamRecord<K, Change<V>>
+      const { key, value: change, origin } = record as StreamRecord<K, RowChange<V>>
       const { newValue, oldValue } = change
       if (change.isOlder === true) return context.drop(record, OUT_OF_ORDER_REASON)
       const extract = (value: V | null): Awaitable<F | null> =>
@@ -59,7 +65,7 @@ export function subscribe<K, V, F>(
             if (newValue !== null) context.drop(record, 'its foreign key is null')
             if (oldKey !== null) send(oldKey, INSTRUCTIONS.unsubscribeAndPropagate)
           } else if (oldKey === null || isSame(oldKey, newKey)) {
-            send(newKey, INSTRUCTIONS.propagateIfPresent)
+            send(newKey, change.isRetry === true ? INSTRUCTIONS.propagate : INSTRUCTIONS.propagateIfPresent)
           } else {
             send(oldKey, INSTRUCTIONS.unsubscribe)
             send(newKey, INSTRUCTIONS.propagate)
@@ -128,26 +134,58 @@ export function notifySubscribers<F, K, O>(storeName: string): ProcessorSupplier
   }
 }
 
-/** Joins the response with its row, if the row is still the same. */
+interface Subscriber<K, V> {
+  /** The name of the `subscribe` step. It runs in the same task, because both steps depend on the table's store. */
+  readonly step: string
+  readonly foreignKeyOf: (key: K, value: V) => Awaitable<unknown>
+}
+
+/**
+ * Joins the response with its row, if the row is still the same.
+ *
+ * An inner join cannot simply drop a stale response without a match, as Java does: the row's newer subscription may
+ * get no response, and the old result would stay. Nor can it delete the result, which a newer response from another
+ * partition may have written. So it subscribes again, and requires a response.
+ */
 export function joinResponse<K, V, O>(
   view: TableView<K, V>,
   hashOf: HashRow<V>,
   joiner: (value: V, foreignValue: O | null, key: K) => unknown,
   isLeft: boolean,
+  subscriber: Subscriber<K, V>,
 ): ProcessorSupplier {
   return (context) => {
     const get = view.open(context, 'flushed')
     const hash = hashOf(context)
+    // The row hash of each unanswered retry, so that a burst of stale responses causes only one.
+    const retries = new Map<unknown, Buffer>()
     return (record) => {
       const { key, value: response } = record as StreamRecord<K, SubscriptionResponse<O>>
+      const id = identityOf(key)
       const found = get(key)
       const run = (): unknown =>
         after(found, (stored) => {
+          const isRetryResponse = response.hash !== null && retries.get(id)?.equals(response.hash) === true
+          if (isRetryResponse) retries.delete(id)
           const current = hash(stored?.value ?? null)
           const isSame = current === null ? response.hash === null : response.hash?.equals(current)
-          if (isSame !== true) return STALE
-          if (stored === null || (response.foreignValue === null && !isLeft)) return null
-          return joiner(stored.value, response.foreignValue, key)
+          if (isSame === true) {
+            if (stored === null || (response.foreignValue === null && !isLeft)) return null
+            return joiner(stored.value, response.foreignValue, key)
+          }
+          if (isLeft || (response.foreignValue !== null && !isRetryResponse)) return STALE
+          if (stored === null || current === null) return null
+          return after(subscriber.foreignKeyOf(key, stored.value), (foreignKey) => {
+            if (foreignKey === null || foreignKey === undefined) return null
+            if (retries.get(id)?.equals(current) === true) return STALE
+            retries.set(id, current)
+            const retry: RowChange<V> = { newValue: stored.value, oldValue: null, isRetry: true }
+            context.forward(
+              { ...record, value: retry, timestamp: Math.max(record.timestamp, stored.timestamp) },
+              subscriber.step,
+            )
+            return STALE
+          })
         })
       context.call(record, run, (value) => {
         if (value === STALE) context.drop(record, 'its row has changed meanwhile')
