@@ -74,6 +74,7 @@ const compilesPatterns: Readonly<Record<string, string>> = {
 /** Files of pure packages that may make such a call, with the reason. */
 const exempt: Readonly<Record<string, string>> = {
   'packages/core/protocol/src/compression/zlib.ts': 'zlib, synchronous: a pure function of its input',
+  'packages/clients/sql/src/functions/distinct-sets.ts': 'SHA-256 is a pure function of its input',
   'packages/clients/client/src/kafkajs/environment.ts': 'programs written for KafkaJS expect its log on the console',
   'packages/clients/schema/src/encryption/environment.ts': 'only clients encrypt, and keys must be really random',
   'packages/clients/sql/src/functions/md5.ts': 'a digest is deterministic',

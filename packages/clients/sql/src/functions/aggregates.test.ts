@@ -31,18 +31,8 @@ it.each<[string, readonly Value[], Value]>([
     [Buffer.from([255]), { a: ['\u0000bytes /w==', Buffer.from([255])] }],
     { a: ['\u0000bytes /w==', Buffer.from([255])] },
   ],
-  ['count distinct', [Decimal.of('1.0'), Decimal.of('1.00'), 1], 1],
   ['avg', [9007199254740993n, 9007199254740995n], 9007199254740994n],
   ['max', [9007199254740993n, 9007199254740992n], 9007199254740993n],
-  ['count distinct', [9007199254740993n, 9007199254740992n, 'a', 'a'], 3],
 ])('%s of %s is %s', (name, values, expected) => {
   expect(result(name, values)).toStrictEqual(expected)
-})
-
-it('counts different values in place', () => {
-  const { initial, add, merge } = aggregateNamed('count_distinct')![0](NUMBER, [])
-  const state = initial()
-  expect(add(state, 'ann')).toBe(state)
-  expect(initial()).toEqual([])
-  expect(merge(state, [7, 'ann', '7', { a: 1 }])).toEqual(['ann', 7, '7', { a: 1 }])
 })

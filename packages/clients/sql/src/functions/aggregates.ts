@@ -4,8 +4,9 @@ import type { Value } from '../language/syntax.ts'
 import { BIGINT, DOUBLE, digitsOf, isNumeric, itemOf, NUMBER, type SqlType } from '../types/type.ts'
 import { describeValue, order } from './comparisons.ts'
 import { correlation } from './correlation.ts'
+import { addDistinct, distinctCount, mergeDistinct } from './count-distinct.ts'
 import type { Numeric } from './define.ts'
-import { identityOf } from './json.ts'
+import type { DistinctSets } from './distinct-sets.ts'
 import { listAggregates } from './lists.ts'
 import { divide, isExact, isNumber, negative, simplify } from './numbers.ts'
 
@@ -14,9 +15,11 @@ export interface Aggregate {
   readonly type: SqlType
   /** If true, `add` and `remove` also receive nulls. */
   readonly acceptsNull?: boolean
+  /** If true, `add` receives the sets of its task. */
+  readonly needsSets?: boolean
   readonly initial: () => Value
   /** May change `state`. */
-  readonly add: (state: Value, value: Value) => Value
+  readonly add: (state: Value, value: Value, sets?: DistinctSets) => Value
   /** Retracts a value. Required for table aggregations. */
   readonly remove?: (state: Value, value: Value) => Value
   /** Merges two session windows. `state` is the older one. */
@@ -69,14 +72,15 @@ const pick =
     return { type, initial: () => null, add: either, merge: either, result: unchanged }
   }
 
-/** Stores every distinct value. */
 const countDistinct: AggregateFactory = () => ({
   type: BIGINT,
+  // A null is not counted, but its record can extend or merge sessions.
+  acceptsNull: true,
+  needsSets: true,
   initial: () => [],
-  // Mutates in place, because a copy per record would take quadratic time.
-  add: (state, value) => addDistinct(state as Value[], value),
-  merge: (state, other) => (other as Value[]).reduce(addDistinct, state as Value[]),
-  result: (state) => (state as Value[]).length,
+  add: addDistinct,
+  merge: mergeDistinct,
+  result: distinctCount,
 })
 
 const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
@@ -160,17 +164,6 @@ function exactSum(left: Numeric, right: Numeric): Numeric {
   if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(approximate)) return approximate
   const sum = Decimal.of(left).plus(Decimal.of(right))
   return left instanceof Decimal || right instanceof Decimal ? sum : simplify(sum)
-}
-
-function addDistinct(values: Value[], given: Value): Value[] {
-  const value = given instanceof Decimal ? simplify(given) : given
-  const identity = typeof value === 'object' ? identityOf(value) : null
-  const isKnown =
-    identity === null
-      ? values.includes(value)
-      : values.some((one) => typeof one === 'object' && identityOf(one) === identity)
-  if (!isKnown) values.push(value)
-  return values
 }
 
 function total([exact, float, compensation]: Sum): Numeric {

@@ -1,5 +1,6 @@
 import { SqlError } from '../errors.ts'
 import { type Aggregate, aggregateNamed, aggregateNames } from '../functions/aggregates.ts'
+import type { DistinctSets } from '../functions/distinct-sets.ts'
 import { Time } from '../functions/time.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
@@ -25,7 +26,11 @@ export interface Group extends GroupState {
 }
 
 /** What a record adds to its group: an argument for each aggregate. */
-export type Contribution = Pick<Group, 'values'> & { readonly args: readonly Value[] }
+export type Contribution = Pick<Group, 'values'> & {
+  readonly args: readonly Value[]
+  /** Attached by the aggregating task, and never serialized. */
+  readonly sets?: DistinctSets
+}
 
 const WINDOW_BOUNDS: ReadonlyMap<string, CompiledExpression<Group>> = new Map<string, CompiledExpression<Group>>([
   ['windowstart', { type: BIGINT, evaluate: ({ window }) => window!.start }],
@@ -65,6 +70,10 @@ export class Grouping {
     }
   }
 
+  get needsSets(): boolean {
+    return this.#aggregates.some(({ aggregate }) => aggregate.needsSets === true)
+  }
+
   contribution(rows: Rows): Contribution {
     return {
       values: this.#groupKeys.map((one) => one.evaluate(rows)),
@@ -76,11 +85,11 @@ export class Grouping {
     return { values: [], states: this.#aggregates.map(({ aggregate }) => aggregate.initial()) }
   }
 
-  change(operation: 'add' | 'remove', { values, args }: Contribution, old: GroupState): GroupState {
+  change(operation: 'add' | 'remove', { values, args, sets }: Contribution, old: GroupState): GroupState {
     const states = this.#aggregates.map(({ aggregate }, at) =>
       args[at] === null && aggregate.acceptsNull !== true
         ? old.states[at]!
-        : aggregate[operation]!(old.states[at]!, args[at]!),
+        : aggregate[operation]!(old.states[at]!, args[at]!, sets),
     )
     return { ...old, values, states }
   }

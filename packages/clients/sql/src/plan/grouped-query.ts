@@ -3,11 +3,13 @@ import {
   type KStream,
   type KTable,
   SessionWindows,
+  type StoreOptions,
   TimeWindows,
   untilWindowCloses,
   type Windowed,
 } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
+import { DistinctSets } from '../functions/distinct-sets.ts'
 import { keyOf } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { MAX_STEPS } from '../functions/work.ts'
@@ -89,9 +91,9 @@ export function planAggregation(
     .mapValues(contribution, { name: 'group' })
     .filter(hasGroup, { name: 'has-group' })
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
-  if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE }))
-  const merge: Aggregators['merge'] = (_key, one, other) => grouping.merge(one, other)
-  const states = aggregateWindows(groups, window, emit, { initial, add: change('add'), merge })
+  const auxiliary = grouping.needsSets ? distinctStore(window) : undefined
+  if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE, auxiliary }))
+  const states = aggregateWindows(groups, window, emit, { initial, add: change('add'), grouping, auxiliary })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
@@ -120,22 +122,37 @@ function windowKey(key: string, types: readonly SqlType[], { start }: Window): s
   return `[${values}${types.length === 0 ? '' : ','}"${String(Time.ofMs(start))}"]`
 }
 
+function distinctStore(window: WindowClause | null): Aggregators['auxiliary'] {
+  return {
+    store: 'distinct',
+    open: (store) => {
+      const sets = new DistinctSets(store, window?.sizeMs ?? null)
+      return (contribution, timestamp): Contribution => {
+        sets.observe(timestamp)
+        return { ...(contribution as Contribution), sets }
+      }
+    },
+  }
+}
+
 interface Aggregators {
+  readonly auxiliary: StoreOptions<GroupState>['auxiliary']
   readonly initial: () => GroupState
   readonly add: (key: string, one: Contribution, state: GroupState) => GroupState
-  readonly merge: (key: string, one: GroupState, other: GroupState) => GroupState
+  readonly grouping: Grouping
 }
 
 function aggregateWindows(
   groups: KGroupedStream<string, Contribution>,
   window: WindowClause,
   emit: Select['emit'],
-  { initial, add, merge }: Aggregators,
+  { initial, add, grouping, auxiliary }: Aggregators,
 ): KTable<Windowed<string>, GroupState> {
   const { type, sizeMs, advanceMs, retentionMs } = window
   // As in ksqlDB, `emit final` has no default grace period, because each result would wait for a day.
   const graceMs = emit === 'final' && !window.hasGrace ? 0 : window.graceMs
-  const options = { store: RESULTS_STORE, retentionMs: retentionMs ?? sizeMs + window.graceMs }
+  const options = { store: RESULTS_STORE, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
+  const merge = (_key: string, one: GroupState, other: GroupState): GroupState => grouping.merge(one, other)
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)
     : groups.windowedBy(new TimeWindows({ sizeMs, advanceMs, graceMs })).aggregate(initial, add, options)

@@ -1,6 +1,7 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import { type KeyValueSerdes, long } from '../serdes.ts'
 import type { StoreBuilder } from '../state/store.ts'
+import { auxiliaryStore, withAuxiliary } from './auxiliary-store.ts'
 import type { Graph, GraphNode, WindowTiming } from './graph.ts'
 import type { StoreOptions } from './options.ts'
 import { repartitionNode } from './repartition.ts'
@@ -64,7 +65,10 @@ export class Aggregates<K, V> {
       parents: [this.source(storeName)],
       timing,
       write: (topology, parents) => {
-        topology.addStep({ name, supplier, parents }).addStateStore(store, name)
+        const { auxiliary } = options
+        const step = auxiliary === undefined ? supplier : withAuxiliary(supplier, storeName, auxiliary)
+        topology.addStep({ name, supplier: step, parents }).addStateStore(store, name)
+        if (auxiliary !== undefined) topology.addStateStore(auxiliaryStore(auxiliary), name)
         topology.needsOffsetMetadata ||= emitsFinal
         if (emitsFinal) topology.outputDelays.set(name, timing!.graceMs + timing!.spanMs)
       },

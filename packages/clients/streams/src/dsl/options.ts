@@ -1,6 +1,7 @@
 import type { Serde } from '@ottla/client'
 import type { StoreBuilder } from '../state/store.ts'
 import type { ConsumedOptions, Partitioner } from '../topology/topology.ts'
+import type { Auxiliary } from './auxiliary-store.ts'
 
 /** Names a step. `describe` and error messages use the name. Default: Java's generated names. */
 export interface StepOptions {
@@ -57,6 +58,8 @@ export interface StoreOptions<V> extends ValueOptions<V> {
    * Java's `withCachingDisabled`. Default: true. A versioned table never uses the cache.
    */
   readonly caching?: boolean
+  /** @internal Only for aggregations of a stream. */
+  readonly auxiliary?: Auxiliary | undefined
 }
 
 /** Options for results by window or session. */

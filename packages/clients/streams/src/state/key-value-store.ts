@@ -3,7 +3,7 @@ import type { KeyValueSerdes } from '../serdes.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { KEY_UPPER_BOUND, type Table } from './table.ts'
+import { afterPrefix, KEY_UPPER_BOUND, type Table } from './table.ts'
 
 /** The result of `put`. Only a versioned store has older values, and rejects those that are too old. */
 export type PutResult = 'newest' | 'older' | 'refused'
@@ -83,6 +83,16 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
     for (const { id, value, timestamp } of this.table.range('', KEY_UPPER_BOUND)) {
       yield { key: Buffer.from(id, 'latin1'), value, timestamp }
     }
+  }
+
+  /** @internal The first keys whose bytes begin with those of `prefix`. `limit` must be positive. */
+  keysWithPrefix(prefix: K, limit: number): K[] {
+    const from = this.codec.idOf(prefix)
+    const keys: K[] = []
+    for (const { id } of this.table.range(from, afterPrefix(from))) {
+      if (keys.push(this.codec.keyOf(id)) === limit) break
+    }
+    return keys
   }
 
   /** All keys with their values, in the order of the keys' bytes. */
