@@ -10,6 +10,7 @@ import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 import { Lineage } from '../watermarks/lineage.ts'
 import type { Window } from '../windows.ts'
+import { removeDeadMembers } from './dead-members.ts'
 import { GlobalStores } from './global-stores.ts'
 import { GroupProgress } from './group-progress.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
@@ -209,6 +210,7 @@ export class KafkaStreams {
     }
     const newId = randomUuid(kafka.engine.world.random)
     const processId = this.#stateDir?.processId(newId) ?? newId
+    if (processId !== newId) await removeDeadMembers(kafka, applicationId, processId)
     this.#workers = Array.from(
       { length: numStreamThreads - 1 },
       (_, at) => new StreamWorker(threadModule!, { applicationId, processId, number: at + 2 }),

@@ -5,7 +5,7 @@
 import { json, Kafka, string, topic } from '@ottla/client'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
 
-const [broker, stateDir] = process.argv.slice(2)
+const [broker, stateDir, groupProtocol] = process.argv.slice(2)
 const serdes = { key: string(), value: json<number>() }
 const builder = new StreamsBuilder()
 let isFirst = true
@@ -24,7 +24,7 @@ const streams = new KafkaStreams(builder.build(), {
   applicationId: 'adder',
   processingGuarantee: 'exactly_once_v2',
   stateDir: stateDir!,
-  sessionTimeoutMs: 2000,
+  groupProtocol: groupProtocol as 'classic' | 'streams',
   // The test looks at each sum.
   statestoreCacheMaxBytes: 0,
 })
