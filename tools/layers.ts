@@ -62,7 +62,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/config-providers', '/disk'],
   },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
-  'streams-state': { level: 2, pure: false, imports: below('base') },
+  'streams-state': { level: 3, pure: false, imports: below('base', 'io-node') },
   'state-machine': { level: 2, pure: true, imports: below('base'), entryPoints: ['/testing'] },
   raft: {
     level: 3,
@@ -148,7 +148,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   'sql-server': {
     level: 6,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'client', 'service-kit', 'sql'),
+    imports: below('base', 'http', 'protocol', 'client', 'service-kit', 'sql', 'io-node', 'streams-state'),
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.

@@ -1,4 +1,7 @@
 // Two `ottla sql server` share a persistent query. They are killed ten times while orders arrive.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { type Row, SqlClient } from '@ottla/sql/client'
 import { expect, onTestFinished, test } from 'vitest'
@@ -21,6 +24,8 @@ test('ten kills lose no order, and count none twice', { timeout: 400_000 }, asyn
   })
   onTestFinished(() => broker.stop())
   await using kafka = new Kafka({ brokers: [broker.bootstrap], logger: 'error' })
+  const stateDir = mkdtempSync(join(tmpdir(), 'ottla-sql-'))
+  onTestFinished(() => rmSync(stateDir, { recursive: true }))
   const start = async (): Promise<{ child: Child; client: SqlClient }> => {
     const child = ottlaChild([
       'sql',
@@ -29,6 +34,8 @@ test('ten kills lose no order, and count none twice', { timeout: 400_000 }, asyn
       broker.bootstrap,
       '--port',
       '0',
+      '--state-dir',
+      stateDir,
       '--set',
       'session.timeout.ms=2000',
     ])

@@ -1,6 +1,7 @@
 import { realpathSync } from 'node:fs'
 import { basename } from 'node:path'
 import { threadId } from 'node:worker_threads'
+import { heapLimitBytes } from '@ottla/io-node'
 import { type Database, open, type RootDatabase } from 'lmdb'
 import { isSuperseded, type TableCheckpoint } from './checkpoints.ts'
 import { loadTable } from './load-table.ts'
@@ -10,6 +11,13 @@ import { type Checkpoint, StateTable } from './state-table.ts'
 /** LMDB reserves memory for each possible table. */
 const MAX_TABLES = 2000
 const BINARY_ENCODING = { encoding: 'binary', keyEncoding: 'binary' } as const
+
+const MAX_BUFFER_BYTES = 64 * 1024 * 1024
+/** Writing a buffer temporarily takes several times its size. */
+const ALL_BUFFERS_BYTES = heapLimitBytes() / 12
+
+/** The directories that share this thread's heap. */
+const openDirs = new Set<StateDir>()
 
 /** The process ids in use by this thread. */
 const idsInUse = new Set<string>()
@@ -73,6 +81,12 @@ export class StateDir {
     this.#root = root
     this.#checkpoints = this.#root.openDB<Checkpoint, string>({ name: 'marks', encoding: 'json' })
     this.#processes = this.#root.openDB<Owner, string>({ name: 'threads', encoding: 'json' })
+    openDirs.add(this)
+  }
+
+  /** The `changedBytes` that all tables together may reach before they should be written. */
+  get maxChangedBytes(): number {
+    return Math.min(MAX_BUFFER_BYTES, ALL_BUFFERS_BYTES / openDirs.size)
   }
 
   /** Opens a table, or creates it. */
@@ -165,7 +179,8 @@ export class StateDir {
   }
 
   async close(): Promise<void> {
-    for (const id of this.#claimedProcessIds) idsInUse.delete(id)
+    openDirs.delete(this)
+    for (const id of this.#claimedProcessIds.splice(0)) idsInUse.delete(id)
     await this.#root.close()
   }
 }

@@ -1,4 +1,5 @@
 import { Quota } from '@ottla/http/light'
+import { heapLimitBytes } from '@ottla/io-node'
 
 export interface Limits {
   /** Persistent queries of all servers together. */
@@ -12,8 +13,10 @@ export interface Limits {
   readonly queryBytes: number
   /** The total for all `select`s. When it is exceeded, the largest query is aborted. */
   readonly allQueriesBytes: number
-  /** The state of all persistent queries on this server, in bytes. */
+  /** The in-memory state of all persistent queries on this server, in bytes. */
   readonly stateBytes: number
+  /** Their state on disk, in bytes. */
+  readonly stateDiskBytes: number
   /** A client is disconnected if it reads nothing for this long, or takes this long to send its request. */
   readonly clientTimeoutMs: number
 }
@@ -27,7 +30,8 @@ export const DEFAULT_LIMITS: Limits = {
   queriesPerUser: 20,
   queryBytes: 128 * MIB,
   allQueriesBytes: 512 * MIB,
-  stateBytes: 1024 * MIB,
+  stateBytes: Math.min(1024 * MIB, Math.floor(heapLimitBytes() / 4)),
+  stateDiskBytes: 32 * 1024 * MIB,
   clientTimeoutMs: 30_000,
 }
 

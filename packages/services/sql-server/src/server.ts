@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { type CpuQuota, CpuQuotas } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { App } from '@ottla/http'
@@ -7,7 +8,8 @@ import { DEFAULT_LIMITS, type Limits } from './limits.ts'
 import { Peers } from './queries/peers.ts'
 import { QueryAuthorizer } from './queries/query-authorizer.ts'
 import { Runners } from './queries/runners.ts'
-import { StateMemory } from './queries/state-memory.ts'
+import { StateBudget } from './queries/state-budget.ts'
+import { StateDirectory } from './queries/state-directory.ts'
 import { TransientQueries } from './queries/transient-queries.ts'
 import { CommandLog } from './statements/command-log.ts'
 
@@ -21,6 +23,13 @@ export interface SqlServerOptions extends ImpersonationOptions {
   readonly ownUrl: string
   /** If a server dies, the others take over its work after this time, in ms. Default 10 s. */
   readonly sessionTimeoutMs?: number | undefined
+  /**
+   * Where persistent queries keep their state. Default: in memory. If the directory cannot be used, the server fails
+   * to start, unless `onUnavailable` is set: it then receives the reason, and the state stays in memory.
+   */
+  readonly stateDir?: { readonly path: string; readonly onUnavailable?: (reason: string) => void } | undefined
+  /** The number of other servers that keep a copy of each partition's state. Default 0. */
+  readonly numStandbyReplicas?: number | undefined
   readonly limits?: Partial<Limits> | undefined
 }
 
@@ -40,8 +49,10 @@ export class SqlServer {
   static async start(options: SqlServerOptions): Promise<SqlServer> {
     let server: SqlServer | undefined
     try {
-      server = new SqlServer(options, (await options.kafka.admin().cluster.describe()).clusterId)
+      const { clusterId } = await options.kafka.admin().cluster.describe()
+      server = new SqlServer(options, clusterId, await openStateDirectory(options, clusterId))
       await server.log.start()
+      await server.runners.deleteOrphanedState()
       return server
     } catch (error) {
       await (server ?? options.kafka).close()
@@ -49,7 +60,7 @@ export class SqlServer {
     }
   }
 
-  private constructor(options: SqlServerOptions, clusterId: string) {
+  private constructor(options: SqlServerOptions, clusterId: string, directory: StateDirectory | null) {
     const { kafka, ownUrl, clock, sessionTimeoutMs = SESSION_TIMEOUT_MS } = options
     this.options = options
     this.#cpuQuotas = new CpuQuotas(options.clock)
@@ -65,7 +76,10 @@ export class SqlServer {
       log,
       peers: this.peers,
       sessionTimeoutMs,
-      memory: new StateMemory(this.limits.stateBytes),
+      numStandbyReplicas: options.numStandbyReplicas ?? 0,
+      directory,
+      memory: new StateBudget('memory', this.limits.stateBytes),
+      disk: new StateBudget('disk', this.limits.stateDiskBytes),
       authorizer: new QueryAuthorizer(kafka, log, options.clients.passwordMechanism),
       cpuOf: (principal) => this.cpuOf(principal),
     })
@@ -101,5 +115,20 @@ export class SqlServer {
     await this.runners.close()
     await this.log.close()
     await this.options.kafka.close()
+  }
+}
+
+/** Servers on one machine get separate subdirectories, because each deletes the state that it does not need. */
+async function openStateDirectory(
+  { stateDir, ownUrl }: SqlServerOptions,
+  clusterId: string,
+): Promise<StateDirectory | null> {
+  if (stateDir === undefined) return null
+  try {
+    return await StateDirectory.open(join(stateDir.path, `${encodeURIComponent(clusterId)}-${new URL(ownUrl).port}`))
+  } catch (error) {
+    if (stateDir.onUnavailable === undefined) throw error
+    stateDir.onUnavailable((error as Error).message)
+    return null
   }
 }

@@ -1,16 +1,19 @@
 /** `ottla sql server`: runs persistent queries for any Kafka cluster. */
+import { join } from 'node:path'
 import { startSql } from '@ottla/host'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
+import { stateHome } from '../sql/state-home.ts'
 
 export interface SqlServerOptions extends ClusterOptions, ServicePortOptions, RegistryOption {
   readonly port: number
   readonly host: string
   readonly advertisedUrl?: string
   readonly trustedProxies?: string
+  readonly stateDir?: string
   readonly set: readonly string[]
 }
 
@@ -24,13 +27,15 @@ const LIMITS = {
   'max.query.bytes': 'queryBytes',
   'max.all.queries.bytes': 'allQueriesBytes',
   'max.state.bytes': 'stateBytes',
+  'max.state.disk.bytes': 'stateDiskBytes',
+  'num.standby.replicas': 'numStandbyReplicas',
   'client.timeout.ms': 'clientTimeoutMs',
   'session.timeout.ms': 'sessionTimeoutMs',
-} as const satisfies Record<string, keyof Limits | 'sessionTimeoutMs'>
+} as const satisfies Record<string, keyof Limits | 'sessionTimeoutMs' | 'numStandbyReplicas'>
 
 export async function runSqlServer(options: SqlServerOptions): Promise<void> {
   const { host, port, registry, advertisedUrl: ownUrl, trustedProxies } = options
-  const { sessionTimeoutMs, ...limits } = settingsOf(options.set)
+  const { sessionTimeoutMs, numStandbyReplicas, ...limits } = settingsOf(options.set)
   const { options: cluster } = await resolveCluster(options)
   // Without SASL a certificate would not help, so let the missing-SASL error surface instead.
   const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
@@ -44,6 +49,11 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
     trustedProxies,
     limits,
     sessionTimeoutMs,
+    numStandbyReplicas,
+    stateDir:
+      options.stateDir === undefined
+        ? { path: join(stateHome(), 'sql'), onUnavailable: warnOfMemoryState }
+        : { path: options.stateDir },
   })
   const stop = new ShutdownSignal()
   try {
@@ -59,12 +69,18 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
   }
 }
 
+function warnOfMemoryState(reason: string): void {
+  process.stderr.write(`warning: persistent queries keep their state in memory: ${reason}\n`)
+}
+
 function settingsOf(given: readonly string[]): Partial<Record<(typeof LIMITS)[keyof typeof LIMITS], number>> {
   return Object.fromEntries(
     Array.from(parseKeyValues('--set', given), ([key, value]) => {
       if (!Object.hasOwn(LIMITS, key))
         throw new CliError(`there is no setting ${key}, only ${Object.keys(LIMITS).join(', ')}`, { exitCode: 2 })
-      if (!/^[1-9]\d{0,14}$/.test(value)) throw new CliError(`${key} must be a positive integer`, { exitCode: 2 })
+      const isDisabled = key === 'num.standby.replicas' && value === '0'
+      if (!isDisabled && !/^[1-9]\d{0,14}$/.test(value))
+        throw new CliError(`${key} must be a positive integer`, { exitCode: 2 })
       return [LIMITS[key as keyof typeof LIMITS], Number(value)]
     }),
   )

@@ -92,6 +92,7 @@ function addServer(parent: Command): void {
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the server has HTTPS')
     .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')
     .option('--allow-plaintext', 'other machines may use the server without TLS')
+    .option('--state-dir <path>', 'where persistent queries keep their state (default: ~/.local/state/ottla/sql)')
     .option('--set <key=value>', 'a limit, such as max.persistent.queries=200; may be repeated', collect, [])
     .action(async (options: SqlServerOptions) => {
       if (parent.options.some((one) => parent.getOptionValueSource(one.attributeName()) === 'cli'))

@@ -1,12 +1,12 @@
 /** The prompt of `ottla sql`: statements of several lines, a history, and completion. */
 import { on } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline/promises'
 import { tokenize } from '@ottla/sql'
 import { escapeControls } from '../client/print.ts'
 import { type CompletionSource, completionsOf } from './completions.ts'
+import { stateHome } from './state-home.ts'
 
 const HISTORY_SIZE = 500
 const HELP = `End a statement with ; and press Enter. Tab completes names, and the up arrow brings back earlier statements.
@@ -109,7 +109,7 @@ function wholeStatement(text: string): string | null {
 class History {
   /** The newest first. */
   statements: readonly string[] = []
-  readonly #file = join(process.env['XDG_STATE_HOME'] ?? join(homedir(), '.local', 'state'), 'ottla', 'sql-history')
+  readonly #file = join(stateHome(), 'sql-history')
   #warn: ((problem: string) => void) | null
 
   constructor(warn: (problem: string) => void) {

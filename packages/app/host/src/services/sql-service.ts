@@ -6,7 +6,9 @@ import { defaultRegistry, SQL_PORT_OPTIONS } from './addresses.ts'
 import { type CallerSettings, checkCallers, checkUrls, impersonationOptions, proxyOptions } from './callers.ts'
 import { defaultAdvertisedHost, LazyService, type LazyServiceOptions } from './lazy-service.ts'
 
-export interface SqlSettings extends CallerSettings, Pick<SqlServerOptions, 'limits' | 'sessionTimeoutMs'> {
+export interface SqlSettings
+  extends CallerSettings,
+    Pick<SqlServerOptions, 'limits' | 'sessionTimeoutMs' | 'stateDir' | 'numStandbyReplicas'> {
   /** Where other servers reach this one. Default: its host and its port. */
   readonly ownUrl?: string | undefined
 }
@@ -38,6 +40,8 @@ export async function openSql(settings: SqlSettings & { readonly ownUrl: string 
     ownUrl: ownUrl.replace(/\/$/, ''),
     limits,
     sessionTimeoutMs,
+    stateDir: settings.stateDir,
+    numStandbyReplicas: settings.numStandbyReplicas,
   })
 }
 

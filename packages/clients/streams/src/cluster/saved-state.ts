@@ -13,9 +13,6 @@ const SAVE_INTERVAL_MS = 1000
 /** Brokers may remove tombstones after a day, so an older table could miss deletions. */
 const MAX_CHECKPOINT_AGE_MS = 24 * 60 * 60 * 1000
 
-/** Buffered changes beyond this size are written early. */
-const MAX_CHANGED_BYTES = 64 * 1024 * 1024
-
 type SavedTask = Pick<Task, 'partition' | 'tables'>
 
 /** The next offset of a changelog, and a leader epoch in which it was valid. */
@@ -36,6 +33,8 @@ export class SavedState {
   readonly #offsets = new Map<string, ChangelogPosition | null>()
   /** The store of each changelog. */
   readonly #stores = new Map<string, StoreBuilder>()
+  /** The tables that are being restored. They share the write buffer. */
+  readonly #restoring = new Set<StateTable>()
   #nextSaveAt = 0
 
   constructor(kafka: Kafka, applicationId: string, dir: StateDir) {
@@ -67,6 +66,7 @@ export class SavedState {
 
   /** Returns the offset to restore from. A table whose checkpoint does not match the changelog is rebuilt. */
   async restoreOffset(table: StateTable, topic: string, { partition, from, to }: Range): Promise<number> {
+    this.#restoring.add(table)
     const { checkpoint } = table
     const { clock } = this.#kafka.engine.world
     const { layout, restoreOnlyWrites } = this.#stores.get(topic)!
@@ -104,25 +104,30 @@ export class SavedState {
   }
 
   /** True if the changes of these tasks need too much memory. */
-  isFull(tasks: readonly SavedTask[]): boolean {
+  isFull(tasks: readonly SavedTask[], share = 1): boolean {
     let bytes = 0
     for (const { tables } of tasks) for (const table of tables.values()) bytes += table.changedBytes
-    return bytes > MAX_CHANGED_BYTES
+    return bytes > this.#dir.maxChangedBytes * share
   }
 
   /** Persists a restoring task's buffered changes if they exceed the memory limit. They are already committed. */
   async saveRestored(task: SavedTask): Promise<void> {
-    if (this.isFull([task])) await this.#write([task])
+    const share = Math.min(1, task.tables.size / this.#restoring.size)
+    if (this.isFull([task], share)) await this.#write([task])
   }
 
   /** Call after a successful restore, to make the tables readable. */
   async endRestore(task: SavedTask): Promise<void> {
     for (const one of this.#checkpointsOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
+    for (const table of task.tables.values()) this.#restoring.delete(table)
   }
 
   /** Call after a failed restore. */
   dropRestore({ tables }: SavedTask): void {
-    for (const table of tables.values()) this.#dir.dropLoad(table)
+    for (const table of tables.values()) {
+      this.#dir.dropLoad(table)
+      this.#restoring.delete(table)
+    }
   }
 
   /** Persists buffered changes after a commit. `isLast` is true if the tasks are being revoked. */

@@ -14,6 +14,8 @@ const REVOKED_RETENTION_MS = 15_000
 interface StandbyOptions extends RestoreOptions {
   /** Creates the task, or returns null if the topology has no such task. */
   readonly open: (id: string) => Task | null
+  /** Called when a standby's state has been discarded. */
+  readonly onDiscarded?: (id: string) => void
   /** Loads which final results the active task has committed, so that the standby can expire their windows. */
   readonly readCommittedTimes: (task: Task) => Promise<void>
 }
@@ -136,7 +138,10 @@ export class Standbys {
     const standby = this.#standbys.get(id)
     // No other task may write the same tables until this standby has stopped.
     await standby?.end()
-    if (this.#standbys.get(id) === standby) this.#standbys.delete(id)
+    if (this.#standbys.get(id) === standby) {
+      this.#standbys.delete(id)
+      if (!this.#active.has(id)) this.#options.onDiscarded?.(id)
+    }
     return standby ?? null
   }
 

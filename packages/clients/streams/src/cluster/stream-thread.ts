@@ -131,6 +131,7 @@ export class StreamThread {
     this.#standbys = new Standbys({
       ...this.#restoreOptions,
       open: (id) => this.#newStandby(id),
+      onDiscarded: (id) => this.#releaseState(id),
       readCommittedTimes: (task) => this.#readCommittedTimes(task),
     })
     this.#recordCollector = new RecordCollector(this.#producer, (results) => this.#savedState?.stored(results))
@@ -176,6 +177,7 @@ export class StreamThread {
       this.#stopped.abort()
     }
     await this.#standbys.close()
+    for (const id of this.#stateBytes.keys()) this.#releaseState(id)
     await this.#reports.close()
     await this.#producer.close()
     if (this.#error !== null) throw this.#error as Error

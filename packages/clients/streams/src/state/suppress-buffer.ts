@@ -15,6 +15,9 @@ interface Entry {
 /** Java marks records in this format with a header. */
 const VERSION_HEADERS = { v: Buffer.from([3]) }
 
+/** The estimated heap overhead of a buffered result. */
+const ENTRY_OVERHEAD_BYTES = 500
+
 /** Buffers each key's latest result until it is due. Entries are in memory, as in Java, and mirrored in the table. */
 export class SuppressBuffer<K, V> implements StateStore {
   readonly #values = new Map<string, BufferedValue>()
@@ -26,6 +29,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
   readonly #table: Table
+  #onMemoryChange: ((bytes: number) => void) | undefined
 
   constructor(serdes: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#table = table
@@ -81,6 +85,10 @@ export class SuppressBuffer<K, V> implements StateStore {
     this.#dirtyKeys.clear()
   }
 
+  reportMemoryTo(onChange: (bytes: number) => void): void {
+    this.#onMemoryChange = onChange
+  }
+
   load(): void {
     for (const { id, value } of this.#table.range('', KEY_UPPER_BOUND)) this.#set(id, decodeBuffered(value))
   }
@@ -102,13 +110,17 @@ export class SuppressBuffer<K, V> implements StateStore {
     if (this.#values.get(id)?.time !== value.time) this.#dueQueue.push({ id, time: value.time })
     this.#delete(id)
     this.#values.set(id, value)
-    this.bytes += sizeOf(id, value)
+    const size = sizeOf(id, value)
+    this.bytes += size
+    this.#onMemoryChange?.(size + ENTRY_OVERHEAD_BYTES)
   }
 
   #delete(id: string): void {
     const old = this.#values.get(id)
     if (old === undefined) return
-    this.bytes -= sizeOf(id, old)
+    const size = sizeOf(id, old)
+    this.bytes -= size
+    this.#onMemoryChange?.(-size - ENTRY_OVERHEAD_BYTES)
     this.#values.delete(id)
   }
 }

@@ -4,11 +4,13 @@ import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
 import { type QueryAuthorizer, RECHECK_INTERVAL_MS } from './query-authorizer.ts'
-import type { StateMemory } from './state-memory.ts'
+import type { StateAccount, StateBudget } from './state-budget.ts'
+import type { StateDirectory } from './state-directory.ts'
 
 const INITIAL_BACKOFF_MS = 1000
 const MAX_BACKOFF_MS = 60_000
 const CLEANUP_BACKOFF_MS = 200
+const STATE_CHECK_INTERVAL_MS = 1000
 const MAX_PROBLEMS = 10
 const MAX_MESSAGE_LENGTH = 2000
 
@@ -17,10 +19,19 @@ export interface RunnersOptions {
   readonly environment: () => Omit<Environment, 'onProblem'>
   readonly log: CommandLog
   readonly peers: Peers
-  readonly memory: StateMemory
+  readonly memory: StateBudget
+  readonly disk: StateBudget
+  /** null: all state is in memory. */
+  readonly directory: StateDirectory | null
+  readonly numStandbyReplicas: number
   readonly authorizer: QueryAuthorizer
   readonly cpuOf: (principal: string) => CpuQuota | undefined
   readonly sessionTimeoutMs: number
+}
+
+interface Accounts {
+  readonly memory: StateAccount
+  readonly disk: StateAccount
 }
 
 class Runner {
@@ -32,13 +43,15 @@ class Runner {
   readonly losses = { late: 0, skipped: 0 }
   readonly #options: RunnersOptions
   readonly #ended: Promise<void>
+  #lastAccounts: Accounts | undefined
   #isStopped = false
   #wake = (): void => {}
 
-  constructor(query: PersistentQuery, options: RunnersOptions) {
+  /** `predecessor` resolves when an earlier query with the same application id has released its files. */
+  constructor(query: PersistentQuery, options: RunnersOptions, predecessor: Promise<void> | undefined) {
     this.#options = options
     this.applicationId = query.applicationId
-    this.#ended = this.#keepRunning(query)
+    this.#ended = Promise.resolve(predecessor).then(() => this.#keepRunning(query))
   }
 
   async stop(): Promise<void> {
@@ -52,7 +65,7 @@ class Runner {
     const { clock, logger, random } = this.#options.environment().kafka.engine.world
     for (let failures = 0; !this.#isStopped; ) {
       try {
-        await this.#run(query)
+        await this.#runWithinLimits(query)
       } catch (error) {
         if (this.#isStopped) return
         failures = this.error === null ? 0 : failures + 1
@@ -74,12 +87,38 @@ class Runner {
     }
   }
 
-  async #run(query: PersistentQuery): Promise<void> {
-    const { environment, peers, sessionTimeoutMs, authorizer, cpuOf, log } = this.#options
+  async #runWithinLimits(query: PersistentQuery): Promise<void> {
+    const principal = this.#options.log.queryEntries.get(query.id)?.principal ?? ''
+    using memory = this.#options.memory.open(principal, this.#lastAccounts?.memory)
+    using disk = this.#options.disk.open(principal, this.#lastAccounts?.disk)
+    this.#lastAccounts = { memory, disk }
+    try {
+      await this.#run(query, principal, this.#lastAccounts)
+    } catch (error) {
+      if (disk.evictedBytes > 0) await this.#options.directory?.delete(this.applicationId)
+      // Streams reports an eviction during a restore as a store that does not match its changelog.
+      memory.check()
+      throw error
+    }
+  }
+
+  /** Rejects when the query is evicted, even if it is idle or has only standby tasks. */
+  async #watchState({ memory, disk }: Accounts, signal: AbortSignal): Promise<void> {
+    const { directory, environment } = this.#options
+    for (let charged = 0; !signal.aborted; ) {
+      const bytes = (await directory?.sizeOf(this.applicationId)) ?? 0
+      disk.resize(bytes - charged)
+      charged = bytes
+      disk.check()
+      memory.check()
+      await sleep(environment().kafka.engine.world.clock, STATE_CHECK_INTERVAL_MS, signal)
+    }
+  }
+
+  async #run(query: PersistentQuery, principal: string, accounts: Accounts): Promise<void> {
+    const { environment, peers, sessionTimeoutMs, authorizer, cpuOf, directory, numStandbyReplicas } = this.#options
     await authorizer.authorize(query)
-    const principal = log.queryEntries.get(query.id)?.principal ?? ''
     const cpu = cpuOf(principal)
-    using state = this.#options.memory.open(principal)
     const onProblem: Environment['onProblem'] = (message, loss) => {
       if (loss !== undefined) this.losses[loss]++
       if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > MAX_PROBLEMS) this.problems.shift()
@@ -93,9 +132,11 @@ class Runner {
       {
         sessionTimeoutMs,
         transactionTimeoutMs,
-        onStateChange: state.resize,
+        numStandbyReplicas,
+        ...(directory && { stateDir: directory.pathOf(query.applicationId) }),
+        onStateChange: accounts.memory.resize,
         mayProcess: () => {
-          state.check()
+          accounts.memory.check()
           return cpu?.isExceeded !== true
         },
         applicationServer: peers.address,
@@ -115,7 +156,11 @@ class Runner {
       const recover = async (): Promise<void> => {
         if (this.error !== null && (await running.caughtUp())) this.error = null
       }
-      await Promise.race([Promise.all([running.run(), recover()]), watchPermissions()])
+      await Promise.race([
+        Promise.all([running.run(), recover()]),
+        watchPermissions(),
+        this.#watchState(accounts, ended.signal),
+      ])
     } finally {
       ended.abort()
       this.running = null
@@ -127,7 +172,8 @@ class Runner {
 export class Runners {
   readonly #options: RunnersOptions
   readonly #runners = new Map<string, Runner>()
-  readonly #stopping = new Set<Promise<void>>()
+  /** By application id. */
+  readonly #stopping = new Map<string, Promise<void>>()
   #isClosed = false
 
   constructor(options: RunnersOptions) {
@@ -141,14 +187,39 @@ export class Runners {
       // After a truncation of the command log, the same id can belong to another query.
       if (queries.get(id)?.applicationId === runner.applicationId) continue
       this.#runners.delete(id)
-      const stopping: Promise<void> = runner
-        .stop()
-        .catch(() => {})
-        .then(() => void this.#stopping.delete(stopping))
-      this.#stopping.add(stopping)
+      this.#retire(runner.applicationId, runner)
     }
     for (const [id, query] of queries)
-      if (!this.#runners.has(id)) this.#runners.set(id, new Runner(query, this.#options))
+      if (!this.#runners.has(id))
+        this.#runners.set(id, new Runner(query, this.#options, this.#stopping.get(query.applicationId)))
+  }
+
+  /** Deletes the files of queries that ended while this server was down. */
+  async deleteOrphanedState(): Promise<void> {
+    for (const id of (await this.#options.directory?.applicationIds()) ?? []) {
+      const isRunning = [...this.#runners.values()].some(({ applicationId }) => applicationId === id)
+      if (!isRunning && !this.#stopping.has(id)) this.#retire(id, null)
+    }
+  }
+
+  /** Stops a runner, and deletes its files if the query has ended rather than the server. */
+  #retire(applicationId: string, runner: Runner | null): void {
+    const { directory, environment, log } = this.#options
+    const hasEnded =
+      !this.#isClosed && ![...log.catalog.queries.values()].some((one) => one.applicationId === applicationId)
+    const retire = async (): Promise<void> => {
+      await runner?.stop().catch(() => {})
+      if (hasEnded) await directory?.delete(applicationId)
+    }
+    const stopping: Promise<void> = retire()
+      .catch((error: unknown) => {
+        const { logger } = environment().kafka.engine.world
+        logger.log('warn', 'the files of an ended query were not deleted', { applicationId, error: String(error) })
+      })
+      .then(() => {
+        if (this.#stopping.get(applicationId) === stopping) this.#stopping.delete(applicationId)
+      })
+    this.#stopping.set(applicationId, stopping)
   }
 
   stateOf(id: string): Readonly<Pick<Runner, 'running' | 'error' | 'problems' | 'losses'>> {
@@ -164,7 +235,7 @@ export class Runners {
     const { kafka } = environment()
     const { clock, logger } = kafka.engine.world
     const end = clock.monotonic() + timeoutMs
-    await Promise.all(this.#stopping)
+    await Promise.all(this.#stopping.values())
     for (const applicationId of log.leftovers) {
       while (log.leftovers.has(applicationId) && !this.#isClosed) {
         try {
@@ -187,6 +258,6 @@ export class Runners {
   async close(): Promise<void> {
     this.#isClosed = true
     this.reconcile()
-    await Promise.all(this.#stopping)
+    await Promise.all(this.#stopping.values())
   }
 }
