@@ -115,6 +115,7 @@ export const RETRY_OPTIONS: OptionRules<RetryOptions> = {
 export const RUN_OPTIONS: OptionRules<RunOptions<never>> = {
   eachRecord: EACH_RECORD,
   eachBatch: option.function,
+  maxBatchRecords: option.number,
   autoResolve: knownAs(option.boolean, 'eachBatchAutoResolve'),
   concurrency: CONCURRENCY,
   orderedBy: oneOf('partition', 'key'),

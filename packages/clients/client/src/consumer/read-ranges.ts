@@ -28,6 +28,8 @@ export interface PartitionRange extends TopicPartition {
 
 export interface ReadOptions extends FetchOptions {
   readonly signal?: AbortSignal
+  /** The most records that one call receives. Default: all that are fetched. */
+  readonly maxBatchRecords?: number
   /** For endless ranges that cover whole topics: also reads the partitions that are added later, from their start. */
   readonly includesNewPartitions?: boolean
   /** Makes an endless range fail if its log is truncated or recreated. A bounded range always does. */
@@ -42,7 +44,7 @@ export async function readRanges(
   kafka: Kafka,
   ranges: readonly PartitionRange[],
   each: (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>,
-  { signal, includesNewPartitions = false, requiresSameLog = false, ...options }: ReadOptions = {},
+  { signal, includesNewPartitions = false, requiresSameLog = false, maxBatchRecords, ...options }: ReadOptions = {},
 ): Promise<void> {
   const unfinished = new Map(
     ranges
@@ -83,6 +85,7 @@ export async function readRanges(
   const stopCheckingEnds = watchLogEnds(kafka, unfinished, guard)
   try {
     await consumer.run({
+      maxBatchRecords,
       eachBatch: async ({ records, log }) => {
         busy = true
         const { topic, partition } = records[0]!

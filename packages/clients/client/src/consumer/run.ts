@@ -17,6 +17,8 @@ export interface RunOptions<R extends AnyRecord> {
   readonly eachBatch?: (batch: RecordBatch<R>) => unknown
   /** If false, only records that are resolved with `batch.resolve` count as processed. Default true. */
   readonly autoResolve?: boolean
+  /** @internal Bounds the records of an `eachBatch` call. Decoded records need many times their fetched size. */
+  readonly maxBatchRecords?: number | undefined
   /** The maximum number of concurrent calls. Default 1. */
   readonly concurrency?: number
   /**
@@ -32,7 +34,7 @@ export interface RunOptions<R extends AnyRecord> {
  * Failed records are not resolved, so the next run begins with them.
  */
 export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOptions<R>): Promise<void> {
-  const { eachRecord, eachBatch, concurrency = 1, orderedBy = 'partition' } = options
+  const { eachRecord, eachBatch, concurrency = 1, orderedBy = 'partition', maxBatchRecords = Infinity } = options
   const failures: unknown[] = []
   const hasFailed = (): boolean => failures.length > 0
   const fail = (error: unknown): void => {
@@ -42,7 +44,7 @@ export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOption
   }
   // A call per batch, because a suspended loop would retain its last batch while it waits for the next.
   const processNext = async (): Promise<boolean> => {
-    const batch = await feed.take(eachBatch === undefined ? MAX_POLL_RECORDS : Infinity, hasFailed)
+    const batch = await feed.take(eachBatch === undefined ? MAX_POLL_RECORDS : maxBatchRecords, hasFailed)
     if (batch === null) return false
     if (eachBatch !== undefined) await processBatch(feed, batch, eachBatch, options.autoResolve ?? true)
     else await processRecords(feed, batch, eachRecord!, hasFailed)

@@ -73,3 +73,22 @@ test('says what to change if the application no longer fits its changelogs', asy
   await expect(run('format')).rejects.toThrow('If you have changed the format of the store, give it a new name')
   await expect(run('wide')).rejects.toThrow(/has 2 partitions, but the application needs 1/)
 })
+
+test('decodes a large changelog a bounded batch at a time', async () => {
+  await using server = await startKafka({ topics: [{ name: 'app-rows-changelog', partitions: 1 }] })
+  await using kafka = new Kafka({ brokers: server.brokers })
+  await kafka.producer().sendBatch(
+    'app-rows-changelog',
+    Array.from({ length: 5000 }, (_, n) => ({ key: `${n}`, value: 'x' })),
+  )
+  const metrics = { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 }
+  // The metric advances after each batch.
+  const batchStarts = new Set<number>()
+  const stores = new Map([['rows', { restore: () => void batchStarts.add(metrics.restoredRecords) }]])
+  await restore(
+    { partition: 0, stores, tables: new Map(), codecs: new Codecs(undefined) },
+    { kafka, applicationId: 'app', isolationLevel: 'read_committed', saved: null, metrics },
+  )
+  expect(metrics.restoredRecords).toBe(5000)
+  expect(batchStarts.size).toBeGreaterThanOrEqual(5)
+})

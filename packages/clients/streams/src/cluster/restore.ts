@@ -8,6 +8,8 @@ import { EVENT_TIME_HEADER, readTimeHeader } from '../watermarks/headers.ts'
 import type { ChangelogPosition, SavedState } from './saved-state.ts'
 
 const FETCH_BYTES = 8 * 1024 * 1024
+/** All tasks restore concurrently, and each holds one decoded batch on the heap. */
+const MAX_BATCH_RECORDS = 1000
 
 export interface RestoreOptions {
   readonly kafka: Kafka
@@ -69,6 +71,7 @@ export async function restore(
     await readRanges(kafka, ranges, changelogApplier(task, options, next), {
       isolationLevel,
       maxPartitionFetchBytes: FETCH_BYTES,
+      maxBatchRecords: MAX_BATCH_RECORDS,
     })
     await saved?.endRestore(task)
   } catch (error) {
@@ -97,6 +100,7 @@ export async function follow(
     isolationLevel: options.isolationLevel,
     signal,
     requiresSameLog: true,
+    maxBatchRecords: MAX_BATCH_RECORDS,
   })
 }
 

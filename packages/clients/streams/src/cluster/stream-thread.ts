@@ -155,6 +155,8 @@ export class StreamThread {
     const reading = this.#consumer.run({
       eachBatch: (batch) => this.#enqueueBatch(batch),
       autoResolve: false,
+      // Every partition holds one decoded batch on the heap.
+      maxBatchRecords: 2 * MAX_RECORDS_PER_TASK,
       concurrency: partitions.reduce((sum, count) => sum + count, 0),
     })
     this.#standbys.start()
