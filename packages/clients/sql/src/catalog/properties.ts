@@ -61,19 +61,26 @@ export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inh
       : (DELIMITERS[delimiterText.toUpperCase()] ?? delimiterText)
   if (delimiter !== undefined && (format !== 'DELIMITED' || delimiter.length !== 1))
     throw new SqlError(`${part}_DELIMITER is one character, TAB or SPACE, and is for the format DELIMITED`)
+  return {
+    format,
+    ...(delimiter !== undefined && { delimiter }),
+    ...parseSchemaChoice(properties, part, format),
+    ...parseNulls(properties, part, format, inherited),
+  }
+}
+
+function parseSchemaChoice(
+  properties: Properties,
+  part: 'KEY' | 'VALUE',
+  format: Format,
+): Pick<Encoding, 'schemaName' | 'schemaId'> {
   const schemaName = properties[`${part}_SCHEMA_FULL_NAME`] ?? properties[`${part}_AVRO_SCHEMA_FULL_NAME`]
   if (schemaName !== undefined && format !== 'AVRO' && format !== 'PROTOBUF')
     throw new SqlError(`${part}_SCHEMA_FULL_NAME is for AVRO and PROTOBUF`)
   const schemaId = integerProperty(properties, `${part}_SCHEMA_ID`, 1)
   if (schemaId !== undefined && SCHEMA_TYPES[format] === undefined)
     throw new SqlError(`${part}_SCHEMA_ID is for AVRO, PROTOBUF and JSON_SR`)
-  return {
-    format,
-    ...(delimiter !== undefined && { delimiter }),
-    ...(schemaName !== undefined && { schemaName }),
-    ...(schemaId !== undefined && { schemaId }),
-    ...parseNulls(properties, part, format, inherited),
-  }
+  return { ...(schemaName !== undefined && { schemaName }), ...(schemaId !== undefined && { schemaId }) }
 }
 
 function parseNulls(

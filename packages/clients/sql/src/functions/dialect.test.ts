@@ -229,5 +229,5 @@ it('attr, sum_list and correlation follow the updates of a table', async () => {
     updates.map(([id, y, unit]) => ['t', { id, x: 1e9 + id, y, unit }]),
   )
   expect(changes[1]).toEqual({ UNIT: null, TOTAL: 28, R: -1 })
-  expect(rows).toEqual([{ UNIT: 'kg', TOTAL: 46, R: expect.closeTo(0.5, 6) }])
+  expect(rows).toEqual([{ UNIT: 'kg', TOTAL: 46, R: expect.closeTo(0.5, 6) as number }])
 })
