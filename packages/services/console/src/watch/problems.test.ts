@@ -19,7 +19,7 @@ it('the overview reports missing remote segments, once per topic', async () => {
   await server.clock.advance('2h')
   for (const name of readdirSync(store)) rmSync(join(store, name), { recursive: true })
   for (const partition of [0, 1]) {
-    const fetching = fetchBatches(kafka.engine, { topic: 'history', partition }, 0, 1000)
+    const fetching = fetchBatches(kafka.engine, { topic: 'history', partition }, 0, 1000, { totalTimeoutMs: 5000 })
     await expect(fetching).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
   }
   const url = await serveConsole(server.bootstrapServers)
