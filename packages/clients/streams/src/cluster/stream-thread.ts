@@ -96,6 +96,7 @@ export class StreamThread {
   readonly #tableBarrier: TableBarrier | undefined
   readonly #stopped = new AbortController()
   #nextIdleFlush = 0
+  #passes = 0
   #transaction: Transaction | null = null
   readonly #mutex = new Mutex()
   #nextCommitAt: number
@@ -265,7 +266,9 @@ export class StreamThread {
     for (const input of this.#inputs.values()) input.releaseIfStale()
     const hasWork = !this.#recordCollector.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
     if (hasWork) await this.#ensureTransaction()
-    const counts = tasks.map((task) =>
+    // The first task can use up the whole time slice or CPU quota, so the tasks take turns at being first.
+    const first = this.#passes++ % Math.max(1, tasks.length)
+    const counts = [...tasks.slice(first), ...tasks.slice(0, first)].map((task) =>
       task.process(MAX_RECORDS_PER_TASK, this.#consumer, now, this.#clock, this.#options.mayProcess),
     )
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
