@@ -96,6 +96,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
   maxHeaders: option.number,
   onPositionReset: anyOf(option.function, oneOf(null)),
   onOversizedBatch: anyOf(option.function, oneOf(null)),
+  fetchesWhenFull: option.internal,
   streamsGroup: option.internal,
   onUnsubscribedTopics: option.internal,
   isTraced: option.internal,

@@ -202,7 +202,7 @@ export class Fetcher {
   #run(): void {
     if (this.#account !== null) for (const partition of this.#dirty) this.#account.trim(partition)
     const now = this.#engine.world.clock.monotonic()
-    const { bufferBytes, maxPartitionFetchBytes, fetchMaxBytes } = this.#settings
+    const { bufferBytes, maxPartitionFetchBytes, fetchMaxBytes, fetchesWhenFull } = this.#settings
     const freeBytes = bufferBytes - this.#bufferedBytes
     // The second half of the memory is only for partitions without records. Otherwise partitions that are processed
     // slowly could fill it.
@@ -215,8 +215,9 @@ export class Fetcher {
       if (this.#partitions.get(partition.key) === partition) this.#review(partition, now)
     }
     this.#dirty.clear()
-    if (freeBytes > 0)
-      for (const [id, source] of this.#brokerStates) this.#fetch(id, source, Math.min(freeBytes, fetchMaxBytes))
+    const allowedBytes = fetchesWhenFull ? Math.max(freeBytes, maxPartitionFetchBytes) : freeBytes
+    if (allowedBytes > 0)
+      for (const [id, source] of this.#brokerStates) this.#fetch(id, source, Math.min(allowedBytes, fetchMaxBytes))
     if (this.#toResolve.size > 0 && !this.#isResolvingOffsets) void this.#resolveOffsets([...this.#toResolve])
   }
 

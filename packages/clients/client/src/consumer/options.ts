@@ -42,6 +42,8 @@ export interface FetchOptions {
    * MiB.
    */
   readonly bufferBytes?: number
+  /** @internal Partitions without buffered records fetch even beyond `bufferBytes`, because others wait for them. */
+  readonly fetchesWhenFull?: boolean
   /** @internal A memory limit that several consumers share. Unlike `bufferBytes`, it also bounds large batches. */
   readonly responseBudget?: ResponseBudget | null
   /** Checks the checksums of all batches. Default true. */
@@ -100,6 +102,7 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
     fetchMaxBytes: options.fetchMaxBytes ?? 16 * 1024 * 1024,
     maxPartitionFetchBytes: options.maxPartitionFetchBytes ?? 1024 * 1024,
     bufferBytes: options.bufferBytes ?? 64 * 1024 * 1024,
+    fetchesWhenFull: options.fetchesWhenFull ?? false,
     responseBudget: options.responseBudget ?? null,
     checkCrcs: options.checkCrcs ?? true,
     maxHeaders: options.maxHeaders ?? Infinity,

@@ -203,6 +203,8 @@ export class StreamThread {
       autoOffsetReset: 'earliest',
       autoCommit: false,
       isTraced: false,
+      // Otherwise blocked streams could fill the buffer, and the tables that they wait for would never load.
+      fetchesWhenFull: this.#progress?.lineage.hasTableLookups === true,
       allowAutoTopicCreation: false,
       ...(sessionTimeoutMs !== undefined && {
         sessionTimeoutMs,

@@ -86,6 +86,10 @@ export class Lineage {
     return this.#tables.get(topic) ?? []
   }
 
+  get hasTableLookups(): boolean {
+    return this.topics.some((topic) => this.tablesOf(topic).length > 0)
+  }
+
   #findTables({ nodes, stores, tableJoins }: Topology): void {
     const processors = [...nodes.values()].filter((node) => node.type === 'processor')
     for (const join of processors.filter(({ name }) => tableJoins.has(name))) {
