@@ -35,3 +35,23 @@ it('a stored query without a dialect keeps its group keys and column names', asy
   expect(await resultsOf(current!)).toEqual(['00:01', '{"KSQL_COL_1":1}'])
   expect(await resultsOf(JSON.parse(stored) as PersistentQuery)).toEqual(['00:01:00.000/', '{"KSQL_COL_0":1}'])
 }, 60_000)
+
+it('a stored query without a dialect keeps the default grace period of `emit final`', async () => {
+  await using server = await startKafka({ registry: true })
+  await using kafka = new Kafka({ brokers: server.brokers })
+  const environment = { kafka, registry: new RegistryClient(server.registryUrl), onProblem: () => {} }
+  await using script = new Script(environment)
+  await script.run(`create stream s (k string) with (kafka_topic = 's', partitions = 1, value_format = 'json');
+    create table counts as select k, count(*) as n from s window tumbling (size 1 second) group by k emit final`)
+  const [current] = script.catalog.queries.values()
+  const results: string[] = []
+  const runner = new TopologyRunner((await topologyOf({ ...current!, dialect: 1 }, environment)).topology, {
+    now: () => 0,
+    output: (topic, { value }) => {
+      if (topic === 'COUNTS') results.push(String(value))
+    },
+  })
+  for (const timestamp of [0, 5000, 1, 86_400_000])
+    await runner.process('s', { key: null, value: Buffer.from('{"k":"a"}'), timestamp, headers: {} })
+  expect(results).toEqual(['{"N":2}'])
+}, 60_000)

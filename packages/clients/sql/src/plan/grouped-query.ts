@@ -70,8 +70,7 @@ export function planAggregation(
     const result = state === null ? tombstoneFor(keyValues(key, types, context.scope), window) : stored(state, window)
     const shouldEmit =
       result.row !== null || (emit !== 'final' && (state === null || alwaysEmits || state.wasShown === true))
-    const id = window === undefined ? key : windowKey(key, types, window)
-    return shouldEmit ? [[id, result]] : []
+    return shouldEmit ? [[window === undefined ? key : windowKey(key, types, window), result]] : []
   }
   const initial = (): GroupState => grouping.initial()
   const contribution = (rows: Rows): Contribution =>
@@ -93,7 +92,8 @@ export function planAggregation(
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
   const auxiliary = grouping.needsSets ? distinctStore(window) : undefined
   if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE, auxiliary }))
-  const states = aggregateWindows(groups, window, emit, { initial, add: change('add'), grouping, auxiliary })
+  const graceMs = graceOf(window, emit, context)
+  const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, auxiliary })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
@@ -142,15 +142,18 @@ interface Aggregators {
   readonly grouping: Grouping
 }
 
+/** As in ksqlDB, `emit final` has no default grace period, because each result would wait for a day. */
+function graceOf({ hasGrace, graceMs }: WindowClause, emit: Select['emit'], { resolver }: Context): number {
+  return emit === 'final' && !hasGrace && resolver.isLegacy !== true ? 0 : graceMs
+}
+
 function aggregateWindows(
   groups: KGroupedStream<string, Contribution>,
   window: WindowClause,
-  emit: Select['emit'],
+  graceMs: number,
   { initial, add, grouping, auxiliary }: Aggregators,
 ): KTable<Windowed<string>, GroupState> {
   const { type, sizeMs, advanceMs, retentionMs } = window
-  // As in ksqlDB, `emit final` has no default grace period, because each result would wait for a day.
-  const graceMs = emit === 'final' && !window.hasGrace ? 0 : window.graceMs
   const options = { store: RESULTS_STORE, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
   const merge = (_key: string, one: GroupState, other: GroupState): GroupState => grouping.merge(one, other)
   return type === 'session'
