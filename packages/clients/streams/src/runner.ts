@@ -7,6 +7,7 @@ import { markHandled } from './runtime/ordered-calls.ts'
 import { type StreamsMetrics, Task } from './runtime/task.ts'
 import { checkCacheBytes } from './state/record-cache.ts'
 import type { StateStore } from './state/store.ts'
+import { VersionedStore } from './state/versioned-store.ts'
 import type { Topology } from './topology/topology.ts'
 import { PARTITION_TIME_HEADER, withTimeHeader } from './watermarks/headers.ts'
 import { combineWatermarks, Lineage } from './watermarks/lineage.ts'
@@ -137,6 +138,11 @@ export class TopologyRunner {
       await this.#task.advanceWatermarks(() => this.#processQueued(1).then(pause))
       await this.#processQueued(1)
     }
+  }
+
+  /** @internal Lets versioned tables expire their history although the watermark stands still. */
+  releaseHistory(): void {
+    for (const store of this.#task.stores.values()) if (store instanceof VersionedStore) store.releaseHistory()
   }
 
   /** Runs the wall-clock punctuators that are due. */

@@ -12,8 +12,11 @@ const HISTORY_RETENTION_MS = 3_600_000
 function storeOptions(
   name: string,
   isVersioned: boolean,
-): { store: string } | { store: string; historyRetentionMs: number } {
-  return { store: `${name}-table`, ...(isVersioned && { historyRetentionMs: HISTORY_RETENTION_MS }) }
+): { store: string } | { store: string; historyRetentionMs: number; revokesTombstones: true } {
+  return {
+    store: `${name}-table`,
+    ...(isVersioned && { historyRetentionMs: HISTORY_RETENTION_MS, revokesTombstones: true }),
+  }
 }
 
 /** A tombstone has no columns, so it deletes a row only if the join is on the key. */

@@ -99,8 +99,15 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
   return { relation: { stream }, keys: [key] }
 }
 
-function lookupOptions(name: string, at: number, { firstVersionTime }: Context) {
-  return { name, firstVersionTime: firstVersionTime && (() => firstVersionTime(at)) }
+function lookupOptions(name: string, at: number, { firstVersionTime, scope, onProblem }: Context) {
+  const table = scope.sources[at]!
+  const problem = `a record found no match in ${table.name}, because it is older than every version of its row. If compaction has removed earlier versions, raise min.compaction.lag.ms of ${table.topic}`
+  return {
+    name,
+    firstVersionTime: firstVersionTime && (() => firstVersionTime(at)),
+    // A timestamp column states when a row becomes valid, so older records are expected to miss it.
+    onOnlyNewerVersions: table.timestamp === null ? () => onProblem(problem) : undefined,
+  }
 }
 
 function joinWindows(

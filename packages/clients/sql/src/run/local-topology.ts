@@ -62,6 +62,10 @@ export class LocalTopology {
     else await this.#runner.process(`source-${at}`, record)
   }
 
+  releaseHistory(): void {
+    this.#runner.releaseHistory()
+  }
+
   advanceWatermark(time: number, pause: () => Promise<void>): Promise<void> {
     return this.#runner.advanceWatermarks(time, pause)
   }

@@ -35,6 +35,10 @@ export class PartitionTimes {
     return Math.max(...this.#partitions.map(({ time }) => time))
   }
 
+  get isIdle(): boolean {
+    return this.#partitions.every((partition) => this.#idleness.isIdle(partition))
+  }
+
   addSource(at: number, history: readonly PartitionRange[]): void {
     this.#sources.set(at, new Map(history.map(({ partition, from, to }) => [partition, newPartition(from, to!)])))
   }

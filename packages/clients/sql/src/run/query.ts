@@ -252,6 +252,7 @@ export class Query {
         if (signal.aborted) return
         await mutex.runExclusive(() => {
           times.addWaitingTime(IDLE_CHECK_INTERVAL_MS)
+          if (times.isIdle) this.#topology.releaseHistory()
           return this.#process([], sourceIndexes, view, true)
         })
       }

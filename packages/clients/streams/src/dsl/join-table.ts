@@ -11,6 +11,7 @@ interface LookupOptions {
   readonly bufferName?: string | undefined
   /** See `TableJoinOptions`. */
   readonly firstVersionTime?: (() => Awaitable<number>) | undefined
+  readonly onOnlyNewerVersions?: (() => void) | undefined
 }
 
 /**
@@ -22,10 +23,10 @@ export function joinTable<K, V, G, T>(
   selector: (key: K, value: V) => G,
   joiner: (value: V, tableValue: T | null, key: K) => unknown,
   isLeft: boolean,
-  { bufferName, firstVersionTime }: LookupOptions = {},
+  { bufferName, ...options }: LookupOptions = {},
 ): ProcessorSupplier {
   return (context) => {
-    const lookUp = openLookup(context, view, firstVersionTime)
+    const lookUp = openLookup(context, view, options)
     const buffer = bufferName === undefined ? null : context.store<GraceBuffer<K, V>>(bufferName)
     const joinNow = (record: StreamRecord<K, V>, tableKey: G): void => {
       const { key, value } = record
@@ -60,7 +61,7 @@ const NO_MATCH = Symbol('nothing')
 function openLookup<G, T>(
   context: ProcessorContext,
   view: TableView<G, T>,
-  firstVersionTime: LookupOptions['firstVersionTime'],
+  { firstVersionTime, onOnlyNewerVersions }: LookupOptions,
 ): (key: G, record: StreamRecord) => Awaitable<ValueAndTimestamp<T> | null> {
   const get = view.open(context)
   const versioned = view.stores.map((name) => context.store(name)).find((store) => store instanceof VersionedStore)
@@ -71,6 +72,7 @@ function openLookup<G, T>(
       return after(firstVersionTime?.() ?? -1, (firstTime) => {
         if (record.timestamp < firstTime) return current
         if (record.timestamp < versioned.historyStart) context.dropLate(record, 'the history of its table has expired')
+        else if (!versioned.hasVersion(key, record.timestamp)) onOnlyNewerVersions?.()
         return null
       })
     })

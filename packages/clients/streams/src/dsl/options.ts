@@ -83,6 +83,8 @@ export type TableOptions<V> = StoreOptions<V> &
          * updates are dropped.
          */
         readonly historyRetentionMs: number
+        /** @internal A value revokes earlier deletions with later timestamps, which may come from another clock. */
+        readonly revokesTombstones?: boolean
       }
   )
 
@@ -107,6 +109,8 @@ export interface TableJoinOptions<V> extends ValueOptions<V> {
   readonly gracePeriodMs?: number
   /** @internal Records from before this time join the current version, because the table has no history for them. */
   readonly firstVersionTime?: (() => number | Promise<number>) | undefined
+  /** @internal Called for a record that finds no match because all versions of its row are newer. */
+  readonly onOnlyNewerVersions?: (() => void) | undefined
 }
 
 export interface PrintOptions<K, V> extends StepOptions {

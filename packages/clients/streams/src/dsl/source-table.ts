@@ -14,6 +14,7 @@ interface SourceTableOptions<K, V> {
   readonly serdes: KeyValueSerdes<K, V>
   /** Set if the table is versioned. */
   readonly historyRetentionMs?: number | undefined
+  readonly revokesTombstones?: boolean
   readonly caching?: boolean | undefined
   /** Writes the source of the records, if it is a part of this operation. Returns its name. */
   readonly writeSource?: (topology: Topology) => string

@@ -24,12 +24,13 @@ const PRESENT = Buffer.of(1)
 /** A store with one row per key and timestamp. Timestamps are negated in keys, so the newest version sorts first. */
 export class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
+  readonly #revokesTombstones: boolean
   readonly #streamTime: PersistentNumber
   readonly #watermark: Watermark | undefined
 
   constructor(
     serdes: KeyValueSerdes<K, V>,
-    historyMs: number,
+    { historyMs, revokesTombstones }: { historyMs: number; revokesTombstones: boolean },
     codecOf: CodecOf,
     log: Changelog,
     table: Table,
@@ -37,6 +38,7 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
   ) {
     super(serdes, codecOf, log, table)
     this.#historyMs = historyMs
+    this.#revokesTombstones = revokesTombstones
     this.#streamTime = new PersistentNumber(table, 'newest', -1)
     this.#watermark = watermark
   }
@@ -44,6 +46,17 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
   /** Versions that were replaced before this time may have been deleted. */
   get historyStart(): number {
     return Math.min(this.#streamTime.value, this.#watermark?.time ?? Infinity) - this.#historyMs
+  }
+
+  /** Stops retaining versions for a reader that is behind. Each key drops them with its next update. */
+  releaseHistory(): void {
+    if (this.#watermark !== undefined) this.#watermark.time = Math.max(this.#watermark.time, this.#streamTime.value)
+  }
+
+  /** True if the key has a value or a tombstone at or before `asOf`. */
+  hasVersion(key: K, asOf: number): boolean {
+    const [row] = this.#versions(sizedId(this.codec.idOf(key)), asOf)
+    return row !== undefined
   }
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
@@ -69,12 +82,20 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
     if (this.#watermark === undefined && timestamp < this.historyStart) return 'refused'
     this.#streamTime.value = Math.max(this.#streamTime.value, timestamp)
     const prefix = sizedId(key.toString('latin1'))
+    if (this.#revokesTombstones && value !== null) this.#revokeTombstones(prefix, timestamp)
     const [newest] = this.#versions(prefix, Number.POSITIVE_INFINITY)
     this.table.set(prefix + timeId(-timestamp), value === null ? DELETED : Buffer.concat([PRESENT, value]), timestamp)
     // Keep the newest of these versions, which is still valid at the start of the history retention.
     const [, ...expired] = this.#versions(prefix, this.historyStart)
     for (const { id } of expired) this.table.set(id, null, 0)
     return newest !== undefined && newest.timestamp > timestamp ? 'older' : 'newest'
+  }
+
+  #revokeTombstones(prefix: string, after: number): void {
+    for (const { id, value, timestamp } of this.#versions(prefix, Number.POSITIVE_INFINITY)) {
+      if (timestamp <= after || !value.equals(DELETED)) return
+      this.table.set(id, null, 0)
+    }
   }
 
   /** Returns the versions of a key up to a time, the newest first. */
@@ -91,9 +112,13 @@ function storedIn({ value, timestamp }: Row): Stored | null {
 export function tableStore<K, V>(
   name: string,
   serdes: KeyValueSerdes<K, V>,
-  options: { readonly historyRetentionMs?: number | undefined; readonly caching?: boolean | undefined },
+  options: {
+    readonly historyRetentionMs?: number | undefined
+    readonly revokesTombstones?: boolean
+    readonly caching?: boolean | undefined
+  },
 ): StoreBuilder<KeyValueStore<K, V>> {
-  const { historyRetentionMs: historyMs } = options
+  const { historyRetentionMs: historyMs, revokesTombstones = false } = options
   const plain = keyValueStore(name, serdes)
   if (historyMs === undefined) return withCache(plain, options)
   if (!(historyMs >= 0))
@@ -105,6 +130,6 @@ export function tableStore<K, V>(
     layout: `versions, ${historyMs} ms`,
     topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
     create: (codecOf, log, table, _cache, watermark) =>
-      new VersionedStore(serdes, historyMs, codecOf, log, table, watermark),
+      new VersionedStore(serdes, { historyMs, revokesTombstones }, codecOf, log, table, watermark),
   }
 }
