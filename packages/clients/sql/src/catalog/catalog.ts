@@ -24,6 +24,7 @@ export interface PersistentQuery {
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
   readonly idleTimeoutMs?: number | undefined
+  readonly joinsCurrentRows?: boolean
 }
 
 /** A catalog change, as plain JSON that includes everything inferred from the registry or from records. */

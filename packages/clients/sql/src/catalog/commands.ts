@@ -188,7 +188,7 @@ async function buildQuery(
   environment: Environment,
 ): Promise<PersistentQuery> {
   const { statement, sources, sink } = parts
-  const { commitIntervalMs, cacheBytes, idleTimeoutMs } = environment
+  const { commitIntervalMs, cacheBytes, idleTimeoutMs, joinsCurrentRows } = environment
   await refuseControlTopic(sink.topic, environment)
   if (sources.some(({ topic }) => topic === sink.topic))
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
@@ -203,6 +203,7 @@ async function buildQuery(
     ...(commitIntervalMs !== undefined && { commitIntervalMs }),
     ...(cacheBytes !== undefined && { cacheBytes }),
     ...(idleTimeoutMs !== undefined && { idleTimeoutMs }),
+    ...(joinsCurrentRows === true && { joinsCurrentRows }),
   }
 }
 

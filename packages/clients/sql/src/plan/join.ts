@@ -101,9 +101,10 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
 
 function lookupOptions(name: string, at: number, { firstVersionTime, scope, onProblem }: Context) {
   const table = scope.sources[at]!
-  const problem = `a record found no match in ${table.name}, because it is older than every version of its row. If compaction has removed earlier versions, raise min.compaction.lag.ms of ${table.topic}`
+  const problem = `a record found no match in ${table.name}, because it is older than every version of its row. If compaction has removed earlier versions, raise min.compaction.lag.ms of ${table.topic}, or set 'ottla.table.join' = 'current'`
   return {
     name,
+    awaitsTable: true,
     firstVersionTime: firstVersionTime && (() => firstVersionTime(at)),
     // A timestamp column states when a row becomes valid, so older records are expected to miss it.
     onOnlyNewerVersions: table.timestamp === null ? () => onProblem(problem) : undefined,

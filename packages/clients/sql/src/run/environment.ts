@@ -26,6 +26,8 @@ export interface Environment {
   readonly cacheBytes?: number | undefined
   /** How long a silent partition holds back event time. The default depends on the query. */
   readonly idleTimeoutMs?: number | undefined
+  /** Streams join the current rows of tables, instead of those that were valid at each record's time. */
+  readonly joinsCurrentRows?: boolean
   /** The user's share of a process that serves several users. */
   readonly cpu?: CpuQuota | undefined
   /** @internal The user's memory for fetch responses in such a process. */
@@ -60,6 +62,9 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
   'cache.max.bytes.buffering': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
   'statestore.cache.max.bytes': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
   'ottla.idle.timeout.ms': (name, value) => ({ idleTimeoutMs: parseInteger(name, value, MAX_IDLE_TIMEOUT_MS, 1) }),
+  'ottla.table.join': (name, value) => ({
+    joinsCurrentRows: parseChoice(name, value, ['temporal', 'current']) === 'current',
+  }),
   'ottla.unmask': (name, value) => ({ unmask: parseChoice(name, value, ['true', 'false']) === 'true' }),
   // These two settings are fixed.
   'processing.guarantee': (name, value) => fixedSetting(name, value, ['exactly_once_v2', 'exactly_once']),

@@ -83,3 +83,19 @@ it('gives a batch outer join no provisional rows', async () => {
     await script.run('select a.ts, b.ts from events a full join events b within 1 hour on a.k = b.k'),
   ).toHaveLength(1)
 })
+
+it('joins the current rows on request, after loading the table', async () => {
+  const { kafka, script, send, valuesOf } = await setUp()
+  await send(0, 2)
+  await kafka.producer().send('names', { key: 'a', value: '{"name":"old"}', timestamp: DAY_MS })
+  await kafka.producer().send('names', { key: 'a', value: '{"name":"new"}' })
+  const select = 'select k, name from events join names on k = id emit changes'
+  await script.run(
+    "create table names (id string primary key, name string) with (kafka_topic = 'names', value_format = 'json')",
+  )
+  expect(await script.run(select)).toMatchObject([{ NAME: 'old' }])
+  expect(
+    await script.run(`set 'ottla.table.join' = 'current'; create stream named as ${select}; ${select}`),
+  ).toMatchObject([{ NAME: 'new' }])
+  expect(await valuesOf('NAMED')).toEqual(['{"NAME":"new"}'])
+})

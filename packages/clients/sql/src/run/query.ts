@@ -117,7 +117,8 @@ export class Query {
     const now = (): number => environment.kafka.engine.world.clock.now()
     const ends = exit || select.emit === null
     // A query that starts at the end of its stream needs no old versions of its tables.
-    const isTemporal = select.emit !== null && (select.start ?? environment.start) !== 'now'
+    const isTemporal =
+      select.emit !== null && (select.start ?? environment.start) !== 'now' && environment.joinsCurrentRows !== true
     const firstVersionTime = isTemporal ? firstVersionTimes(environment.kafka, inputs.sources) : undefined
     const options = {
       firstVersionTime,

@@ -77,7 +77,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
         now,
         onProblem,
         onSteps: cpu && steps.add,
-        firstVersionTime: firstVersionTimes(environment.kafka, sources),
+        firstVersionTime: query.joinsCurrentRows === true ? undefined : firstVersionTimes(environment.kafka, sources),
         lifetime: 'persistent',
       }),
     ),

@@ -107,6 +107,8 @@ export interface TableJoinOptions<V> extends ValueOptions<V> {
    * Buffers each record for this many ms of stream time, so that late table updates apply. Requires a versioned table.
    */
   readonly gracePeriodMs?: number
+  /** @internal With watermarks, the stream waits for the table to load even if it is not versioned. */
+  readonly awaitsTable?: boolean
   /** @internal Records from before this time join the current version, because the table has no history for them. */
   readonly firstVersionTime?: (() => number | Promise<number>) | undefined
   /** @internal Called for a record that finds no match because all versions of its row are newer. */

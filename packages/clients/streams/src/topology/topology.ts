@@ -115,7 +115,7 @@ export class Topology {
    * @internal Processors that join records with the same key. All their inputs must have the same number of partitions.
    */
   readonly joins: Set<string> = new Set()
-  /** @internal Processors that look up a stream's records in a table. */
+  /** @internal The stream-table joins that, with watermarks, wait for their table to load. */
   readonly tableJoins: Set<string> = new Set()
   /** @internal For processors that buffer results: how far their timestamps can lag behind the watermark, in ms. */
   readonly outputDelays: Map<string, number> = new Map()

@@ -81,7 +81,7 @@ export class Lineage {
     return [...peers].filter((peer) => !this.isRepartitionTopic(peer))
   }
 
-  /** The topics that fill the versioned tables which the records of `topic` look up. */
+  /** The topics that fill the tables for which the records of `topic` wait. */
   tablesOf(topic: string): readonly string[] {
     return this.#tables.get(topic) ?? []
   }
@@ -90,12 +90,11 @@ export class Lineage {
     return this.topics.some((topic) => this.tablesOf(topic).length > 0)
   }
 
-  #findTables({ nodes, stores, tableJoins }: Topology): void {
+  #findTables({ nodes, tableJoins }: Topology): void {
     const processors = [...nodes.values()].filter((node) => node.type === 'processor')
     for (const join of processors.filter(({ name }) => tableJoins.has(name))) {
-      const versioned = [...join.stores].filter((store) => stores.get(store)?.isVersioned === true)
       // The step that fills a store precedes all steps that read it.
-      const writers = versioned.map((store) => processors.find((node) => node.stores.has(store))!)
+      const writers = [...join.stores].map((store) => processors.find((node) => node.stores.has(store))!)
       const tables = writers.flatMap(({ name }) => [...this.ofNode(name).keys()])
       for (const stream of this.ofNode(join.name).keys()) {
         // A stream that waited for a table built from its own records would wait forever.
