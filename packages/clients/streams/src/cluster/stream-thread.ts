@@ -168,6 +168,9 @@ export class StreamThread {
     }
     reading.catch((error: unknown) => this.#fail(error))
     try {
+      // Fence a dead predecessor without waiting for tasks: the member that has inherited them cannot finish its
+      // restore, and so cannot hand any back, while the old transaction is open.
+      await this.#mutex.runExclusive(() => this.#ensureTransaction())
       while (!this.#isClosed) {
         if ((await this.#mutex.runExclusive(() => this.#runOnce())) === 0) await this.#waitForWork()
         else await new Promise<void>((resolve) => this.#clock.defer(resolve))
