@@ -1,3 +1,4 @@
+import { sleep } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
@@ -98,4 +99,20 @@ it('joins the current rows on request, after loading the table', async () => {
     await script.run(`set 'ottla.table.join' = 'current'; create stream named as ${select}; ${select}`),
   ).toMatchObject([{ NAME: 'new' }])
   expect(await valuesOf('NAMED')).toEqual(['{"NAME":"new"}'])
+})
+
+it('gives an idle stream time to resume before the versions of its table expire', async () => {
+  const { kafka, script, send, valuesOf } = await setUp()
+  await script.run(`set 'ottla.idle.timeout.ms' = '8000';
+    create table names (id string primary key, name string, since bigint) with (kafka_topic = 'names', value_format = 'json', timestamp = 'since');
+    create stream named as select k, name from events join names on k = id`)
+  await sleep(kafka.engine.world.clock, 9500)
+  const rename = (day: number) =>
+    kafka.producer().send('names', { key: 'a', value: JSON.stringify({ name: `${day}`, since: day * DAY_MS }) })
+  for (const day of [1, 2, 3]) await rename(day)
+  await sleep(kafka.engine.world.clock, 1500)
+  await rename(4)
+  await send(0, 1)
+  await script.caughtUp()
+  expect(await valuesOf('NAMED')).toEqual(['{"NAME":"1"}'])
 })

@@ -77,7 +77,7 @@ export class ActiveTask {
     watermarks.idleTopics.clear()
     for (const input of this.inputs) {
       watermarks.raise(input.topic, input.takeWatermark(this.#positionOf(input, consumer) ?? -1))
-      if (input.isIdle) watermarks.idleTopics.add(input.topic)
+      if (input.idleAt !== null) watermarks.idleTopics.set(input.topic, input.idleAt)
     }
     // A merged topic with fewer partitions sends this task nothing, so it must not hold the task back.
     const absent = this.task.topics.filter((topic) => !this.inputs.some((input) => input.topic === topic))

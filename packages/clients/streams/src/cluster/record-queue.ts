@@ -14,8 +14,8 @@ export class RecordQueue {
   isChanged = false
   /** Records from this offset on wait for a table. See `TableBarrier`. */
   offsetLimit: number = Infinity
-  /** True if all partitions of this topic and upstream of it are idle. */
-  isIdle = false
+  /** While this topic and all upstream of it are idle: the time of the last check, in multiples of the idle timeout. */
+  idleAt: number | null = null
   #pendingWatermarks: { readonly offset: number; readonly time: number }[] = []
   #release: () => void = () => {}
 

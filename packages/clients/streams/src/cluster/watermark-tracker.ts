@@ -16,6 +16,7 @@ const POLL_INTERVAL_MS = 250
 
 export class WatermarkTracker {
   readonly #kafka: Kafka
+  readonly #idleTimeoutMs: number
   readonly #progress: GroupProgress
   readonly #inputs: ReadonlyMap<string, RecordQueue>
   readonly #sources: readonly { readonly topic: string; readonly peers: string[]; readonly idleness: Idleness }[]
@@ -26,6 +27,7 @@ export class WatermarkTracker {
   constructor(kafka: Kafka, progress: GroupProgress, inputs: ReadonlyMap<string, RecordQueue>, idleTimeoutMs: number) {
     const { lineage } = progress
     this.#kafka = kafka
+    this.#idleTimeoutMs = idleTimeoutMs
     this.#progress = progress
     this.#inputs = inputs
     this.#sources = lineage.topics
@@ -68,7 +70,8 @@ export class WatermarkTracker {
       const isUpstreamIdle = [...lineage.ofTopic(topic).keys()].every((upstream) => idleTopics.has(upstream))
       if (isUpstreamIdle && partitionsOf(topic).every(({ quietMs }) => quietMs > 0)) idleTopics.add(topic)
     }
-    for (const input of this.#inputs.values()) input.isIdle = idleTopics.has(input.topic)
+    for (const input of this.#inputs.values())
+      input.idleAt = idleTopics.has(input.topic) ? nowMs / this.#idleTimeoutMs : null
   }
 
   #activityOf(end: PartitionOffset, commits: Commits, nowMs: number): PartitionActivity {

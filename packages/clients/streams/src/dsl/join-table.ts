@@ -66,12 +66,15 @@ function openLookup<G, T>(
   const get = view.open(context)
   const versioned = view.stores.map((name) => context.store(name)).find((store) => store instanceof VersionedStore)
   if (versioned === undefined) return (key, { timestamp }) => get(key, timestamp)
+  // Java does not count such a miss as a dropped record.
+  const hasWatermarks = context.watermarkOf(view.stores[0]!) !== undefined
   const onMiss = (key: G, record: StreamRecord): Awaitable<ValueAndTimestamp<T> | null> =>
     after(get(key), (current) => {
       if (current === null) return null
       return after(firstVersionTime?.() ?? -1, (firstTime) => {
         if (record.timestamp < firstTime) return current
-        if (record.timestamp < versioned.historyStart) context.dropLate(record, 'the history of its table has expired')
+        if (hasWatermarks && record.timestamp < versioned.historyStart)
+          context.dropLate(record, 'the history of its table has expired')
         else if (!versioned.hasVersion(key, record.timestamp)) onOnlyNewerVersions?.()
         return null
       })

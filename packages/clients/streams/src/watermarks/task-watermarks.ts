@@ -2,7 +2,7 @@ import type { StreamRecord } from '../record.ts'
 import type { OffsetMetadata } from '../runtime/offset-metadata.ts'
 import type { Topology, TopologyNode } from '../topology/topology.ts'
 import { PARTITION_TIME_HEADER, readTimeHeader, withTimeHeader } from './headers.ts'
-import { combineWatermarks, type Lineage } from './lineage.ts'
+import { combineWatermarks, type Inputs, type Lineage } from './lineage.ts'
 import { type Emission, Watermark } from './watermark.ts'
 
 /** The name of an input's watermark in the task's offset metadata. */
@@ -16,8 +16,9 @@ export interface WatermarkSettings {
 
 /** The watermarks of one task's inputs and stores. They are committed with its offsets. */
 export class TaskWatermarks {
-  /** The inputs for which all upstream partitions are idle. */
-  readonly idleTopics: Set<string> = new Set()
+  /** The inputs for which all upstream partitions are idle, with their `RecordQueue.idleAt`. */
+  readonly idleTopics: Map<string, number> = new Map()
+  readonly #pendingExpiry = new Map<string, { topics: string; idleAt: number; time: number }>()
   readonly #topology: Topology
   readonly #settings: WatermarkSettings
   readonly #metadata: OffsetMetadata
@@ -93,10 +94,30 @@ export class TaskWatermarks {
   }
 
   #timeOfStore(name: string): number {
-    const inputs = new Map(this.#settings.lineage.ofStore(name))
-    // Otherwise a table would accumulate versions for as long as the stream that reads it is silent.
-    if (this.#topology.storeOf(name).isVersioned === true) for (const topic of this.idleTopics) inputs.delete(topic)
-    return combineWatermarks(inputs, (topic) => this.ofTopic(topic))
+    const inputs = this.#settings.lineage.ofStore(name)
+    const time = combineWatermarks(inputs, (topic) => this.ofTopic(topic))
+    return this.#topology.storeOf(name).isVersioned === true
+      ? Math.max(time, this.#timeWithoutIdle(name, inputs))
+      : time
+  }
+
+  /**
+   * Keeps a table from accumulating versions while the stream that reads it is silent. The time of the active inputs
+   * applies only after the others have stayed idle for another timeout, because a load may reach the table first.
+   */
+  #timeWithoutIdle(name: string, inputs: Inputs): number {
+    const idle = [...inputs.keys()].filter((topic) => this.idleTopics.has(topic))
+    const idleAt = Math.min(...idle.map((topic) => this.idleTopics.get(topic)!))
+    const pending = this.#pendingExpiry.get(name)
+    const isStillIdle = idle.length > 0 && pending?.topics === idle.join()
+    if (isStillIdle && idleAt < pending.idleAt + 1) return -1
+    const active = new Map([...inputs].filter(([topic]) => !idle.includes(topic)))
+    this.#pendingExpiry.set(name, {
+      topics: idle.join(),
+      idleAt,
+      time: combineWatermarks(active, (topic) => this.ofTopic(topic)),
+    })
+    return isStillIdle ? pending.time : -1
   }
 }
 
