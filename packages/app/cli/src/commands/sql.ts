@@ -201,7 +201,7 @@ async function execute(
   let problems = 0
   const onProblem = (message: string): void =>
     void (++problems <= MAX_PRINTED_PROBLEMS && note(escapeControls(message)))
-  const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|terminate)/.test(type))
+  const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|pause|resume|terminate)/.test(type))
   await using session = await openSession(kafka, options, hasChanges, onProblem)
   const signal = AbortSignal.any([interrupted, session.failed])
   // This also ends a wait for the persistent queries.

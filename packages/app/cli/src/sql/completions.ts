@@ -28,7 +28,7 @@ export function createCompletionSource(catalog: () => Promise<Catalog>, environm
   }
 }
 
-const STATEMENTS = 'select show describe explain create insert drop terminate set help exit'.split(' ')
+const STATEMENTS = 'select show describe explain create insert drop pause resume terminate set help exit'.split(' ')
 const NEXT_KEYWORDS: Readonly<Record<string, string>> = {
   show: 'topics streams tables queries functions',
   create: 'stream table',

@@ -108,7 +108,8 @@ export class ServerSession {
       return { type: 'done', command: null }
     }
     const entities = await this.client.execute(statement.text, { properties: this.#properties }).catch(rethrowWithHint)
-    this.#hasWritten ||= statement.type.startsWith('insert') || statement.type === 'create'
+    this.#hasWritten ||=
+      statement.type.startsWith('insert') || statement.type === 'create' || statement.type === 'resume'
     return { type: 'entities', entities }
   }
 

@@ -1,4 +1,4 @@
-import { declaredName, type Name, type Start } from '../language/syntax.ts'
+import { declaredName, type Name, type QueryAction, type Start } from '../language/syntax.ts'
 import type { Source } from './source.ts'
 
 /** A continuous query that writes to a topic, as plain JSON from which its topology can be rebuilt. */
@@ -25,6 +25,8 @@ export interface PersistentQuery {
   readonly cacheBytes?: number | undefined
   readonly idleTimeoutMs?: number | undefined
   readonly joinsCurrentRows?: boolean
+  /** A paused query keeps its group and serves pull queries, but processes nothing. */
+  readonly isPaused?: boolean
 }
 
 /** A catalog change, as plain JSON that includes everything inferred from the registry or from records. */
@@ -34,10 +36,12 @@ export type Command =
       readonly source: Source
       readonly query: PersistentQuery | null
       readonly replaces: boolean
+      /** True if the source is in use and the change is compatible. `query` then succeeds the one with its id. */
+      readonly isUpgrade?: boolean
     }
   | { readonly type: 'insert'; readonly query: PersistentQuery }
   | { readonly type: 'drop'; readonly name: string; readonly deletesTopic: boolean }
-  | { readonly type: 'terminate'; readonly ids: readonly string[] }
+  | { readonly type: QueryAction; readonly ids: readonly string[] }
 
 /** The streams, tables and persistent queries that result from a command log. Immutable and free of I/O. */
 export class Catalog {
@@ -81,6 +85,11 @@ export class Catalog {
     }
   }
 
+  /** The `create ... as select` query that fills a source. */
+  ownerOf(name: string): PersistentQuery | undefined {
+    return this.queriesOf(name).writers.find(({ ownsSink }) => ownsSink)
+  }
+
   /** An invalid command only increments the version, so the first of two conflicting writers wins. */
   with(command: Command): Catalog {
     const sources = new Map(this.sources)
@@ -89,6 +98,8 @@ export class Catalog {
       if (command.type === 'create') sources.set(command.source.name, command.source)
       if ('query' in command && command.query !== null) queries.set(command.query.id, command.query)
       if (command.type === 'terminate') for (const id of command.ids) queries.delete(id)
+      if (command.type === 'pause' || command.type === 'resume')
+        for (const id of command.ids) queries.set(id, { ...queries.get(id)!, isPaused: command.type === 'pause' })
       if (command.type === 'drop') {
         sources.delete(command.name)
         for (const { id } of this.queriesOf(command.name).writers) queries.delete(id)
@@ -99,7 +110,7 @@ export class Catalog {
 
   /** Why the command cannot be applied, or null. */
   validate(command: Command): string | null {
-    if (command.type === 'terminate') {
+    if ('ids' in command) {
       const unknown = command.ids.find((id) => !this.queries.has(id))
       return unknown === undefined ? null : `there is no query ${unknown}. \`show queries\` lists all`
     }
@@ -111,14 +122,20 @@ export class Catalog {
       const { name } = command.source
       const old = this.sources.get(name)
       if (old !== undefined && !command.replaces) return `there is a ${old.kind} ${name} already. Drop it first`
+      if (command.isUpgrade === true) return command.query && this.#validateQuery(command.query, this.ownerOf(name))
       const problem = old === undefined ? null : this.#checkNotInUse(name, false)
       if (problem !== null) return problem
     }
     return command.query && this.#validateQuery(command.query)
   }
 
-  #validateQuery({ id, applicationId, sources, sink, ownsSink }: PersistentQuery): string | null {
-    const duplicate = [...this.queries.values()].find((one) => one.id === id || one.applicationId === applicationId)
+  #validateQuery(
+    { id, applicationId, sources, sink, ownsSink }: PersistentQuery,
+    replaced?: PersistentQuery,
+  ): string | null {
+    const duplicate = [...this.queries.values()].find(
+      (one) => one !== replaced && (one.id === id || one.applicationId === applicationId),
+    )
     if (duplicate !== undefined)
       return duplicate.id === id ? `there is a query ${id} already` : `this query runs already as ${duplicate.id}`
     const needed = [...sources.filter(({ statement }) => statement !== ''), ...(ownsSink ? [] : [sink])]

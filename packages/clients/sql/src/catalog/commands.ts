@@ -12,6 +12,7 @@ import {
   declaredName,
   type InsertSelect,
   type Properties,
+  type QueryAction,
   type Select,
   type Statement,
 } from '../language/syntax.ts'
@@ -26,9 +27,11 @@ import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
 import { checkKey, declareSink, declareSource } from './declare.ts'
 import { checkProperties, integerProperty } from './properties.ts'
+import { checkUpgrade, upgradedSources } from './query-changes.ts'
 import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
+import { incompatibleSourceChange, legacyEncoding, withInheritedEncodings } from './source-changes.ts'
 
-export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | 'terminate' }>
+export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | QueryAction }>
 
 /**
  * Checks a statement, and prepares the cluster for it: it creates the topic, registers the schemas, and commits the
@@ -41,7 +44,7 @@ export async function commandOf(
   environment: Environment,
   check?: (command: Command) => Promise<void>,
 ): Promise<Command | null> {
-  const command = await draftCommand(statement, catalog, environment)
+  const command = await draftForExistingState(statement, catalog, environment)
   if (command === null) return null
   const problem = catalog.validate(command)
   if (problem !== null) throw new SqlError(problem)
@@ -54,33 +57,84 @@ export async function commandOf(
   return command
 }
 
-/** Builds the command without side effects. */
-export async function draftCommand(
+/** A statement that has already run, as in a script without a server, continues in the dialect of its state. */
+async function draftForExistingState(
   statement: Change,
   catalog: Catalog,
   environment: Environment,
 ): Promise<Command | null> {
-  if (statement.type === 'drop') return await dropCommand(statement, catalog, environment)
-  if (statement.type === 'terminate') {
-    const { id } = statement
-    return { type: 'terminate', ids: id === null ? [...catalog.queries.keys()] : [resolveQueryId(id, catalog)] }
+  const command = await draftCommand(statement, catalog, environment)
+  const query = command !== null && 'query' in command ? command.query : null
+  if (query === null || catalog.queries.has(query.id)) return command
+  const { groups } = (environment.runner ?? environment.kafka).admin()
+  for (let dialect = DIALECT; dialect >= 1; dialect--) {
+    if ((await groups.committed(deriveApplicationId({ ...query, dialect }))).length === 0) continue
+    return dialect === DIALECT ? command : await draftCommand(statement, catalog, environment, dialect)
   }
+  return command
+}
+
+/** Builds the command without side effects. `dialect` applies to a new query. */
+export async function draftCommand(
+  statement: Change,
+  catalog: Catalog,
+  environment: Environment,
+  dialect: number = DIALECT,
+): Promise<Command | null> {
+  if (statement.type === 'drop') return await dropCommand(statement, catalog, environment)
   if (statement.type === 'insert select')
-    return { type: 'insert', query: await planInsert(statement, catalog, environment) }
+    return { type: 'insert', query: await planInsert(statement, catalog, environment, dialect) }
+  if (statement.type !== 'create') {
+    const { type, id } = statement
+    return { type, ids: id === null ? [...catalog.queries.keys()] : [resolveQueryId(id, catalog)] }
+  }
   const { select, text, ifExists, kind } = statement
-  if (ifExists === 'skip' && catalog.source(statement.name) !== undefined) return null
+  const existing = catalog.source(statement.name)
+  if (ifExists === 'skip' && existing !== undefined) return null
   const replaces = ifExists === 'replace'
   if (select === null)
-    return { type: 'create', source: await declareSource(statement, text, environment.registry), query: null, replaces }
-  const { sources, plan } = await planPersistent(text, select, catalog, environment)
+    return createCommand(await declareSource(statement, text, environment.registry), null, replaces, catalog)
+  const owner = replaces && existing !== undefined ? catalog.ownerOf(existing.name) : undefined
+  if (owner !== undefined) {
+    const query = await planUpgrade(owner, statement, select, catalog, environment)
+    return { type: 'create', source: query.sink, query, replaces, isUpgrade: true }
+  }
+  const { sources, plan } = await planPersistent(text, select, catalog, environment, { dialect })
   const sink = declareSink(statement, text, plan, sources[0]!)
   const id = `${kind === 'stream' ? 'CSAS' : 'CTAS'}_${sink.name.toUpperCase()}_${catalog.version}`
-  return {
-    type: 'create',
-    source: sink,
-    query: await buildQuery({ id, statement: text, ownsSink: true, sources, sink }, select, environment),
-    replaces,
-  }
+  const query = await buildQuery({ id, statement: text, ownsSink: true, sources, sink, dialect }, select, environment)
+  return createCommand(sink, query, replaces, catalog)
+}
+
+/** Queries that use a replaced source keep running with its old columns, so the change must be compatible. */
+function createCommand(source: Source, query: PersistentQuery | null, replaces: boolean, catalog: Catalog): Command {
+  const command = { type: 'create', source, query, replaces } as const
+  const { name } = source
+  const old = catalog.sources.get(name)
+  const { readers, writers } = catalog.queriesOf(name)
+  const ids = [...readers, ...writers].map(({ id }) => id)
+  if (!replaces || old === undefined || ids.length === 0 || catalog.ownerOf(name) !== undefined) return command
+  const problem = incompatibleSourceChange(old, source)
+  if (problem !== null) throw new SqlError(`${name} cannot be replaced while in use by ${ids.join(', ')}: ${problem}`)
+  return { ...command, source: withInheritedEncodings(old, source), isUpgrade: true }
+}
+
+/** The next version of a query keeps its ids, its dialect, and the settings that the statement does not change. */
+async function planUpgrade(
+  previous: PersistentQuery,
+  statement: Create & Statement,
+  select: Select,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<PersistentQuery> {
+  const { text } = statement
+  const { dialect = 1 } = previous
+  const { sources, plan } = await planPersistent(text, select, catalog, environment, { dialect, previous })
+  const declared = { ...declareSink(statement, text, plan, sources[0]!), name: previous.sink.name }
+  const sink = withInheritedEncodings(previous.sink, declared)
+  const query = { ...previous, ...settingsOf(environment), statement: text, sources, sink }
+  await withQuota(environment.cpu, () => checkUpgrade(previous, query))
+  return query
 }
 
 export function resolveQueryId(id: Drop['name'], catalog: Catalog): string {
@@ -109,6 +163,7 @@ async function planPersistent(
   select: Select,
   catalog: Catalog,
   environment: Environment,
+  { dialect, previous }: { readonly dialect: number; readonly previous?: PersistentQuery },
 ): Promise<{ readonly sources: Source[]; readonly plan: QueryPlan }> {
   if (select.limit !== null) throw new SqlError('"limit" is not possible in a persistent query')
   if (select.orderBy.length > 0)
@@ -118,8 +173,18 @@ async function planPersistent(
   const inputs = await resolveInputs(select, catalog, environment, (topics) =>
     copyReader(select, topics, environment, true),
   )
-  const sources = inputs.sources
-  const options = { sources, read: localRows, now: () => 0, onProblem: () => {}, lifetime: 'persistent' } as const
+  const current = inputs.sources.map((source) =>
+    dialect === 1 ? { ...source, key: legacyEncoding(source.key), value: legacyEncoding(source.value) } : source,
+  )
+  const sources = previous === undefined ? current : upgradedSources(previous, select, current)
+  const options = {
+    sources,
+    dialect,
+    read: localRows,
+    now: () => 0,
+    onProblem: () => {},
+    lifetime: 'persistent',
+  } as const
   return {
     sources,
     plan: await withQuota(environment.cpu, () => withSourceLocation(text, () => planQuery(select, options))),
@@ -130,11 +195,12 @@ async function planInsert(
   insert: InsertSelect & Statement,
   catalog: Catalog,
   environment: Environment,
+  dialect: number,
 ): Promise<PersistentQuery> {
   const { text, select, properties } = insert
   checkProperties(properties, 'insert')
   const sink = await requireWritable(insert.name, catalog, environment)
-  const { sources, plan } = await planPersistent(text, select, catalog, environment)
+  const { sources, plan } = await planPersistent(text, select, catalog, environment, { dialect })
   if (sink.kind !== 'stream' || plan.kind !== 'stream')
     throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
   if (isTyped(sink) && (isTyped(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
@@ -160,7 +226,7 @@ async function planInsert(
     )
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
-  return await buildQuery({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
+  return await buildQuery({ id, statement: text, ownsSink: false, sources, sink, dialect }, select, environment)
 }
 
 export async function requireWritable(
@@ -182,28 +248,35 @@ export async function refuseControlTopic(topic: string, { kafka }: Pick<Environm
     throw new SqlError(`${topic} is a control topic, which SQL cannot change`)
 }
 
-async function buildQuery(
-  parts: Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>,
-  select: Select,
-  environment: Environment,
-): Promise<PersistentQuery> {
-  const { statement, sources, sink } = parts
-  const { commitIntervalMs, cacheBytes, idleTimeoutMs, joinsCurrentRows } = environment
+type QueryParts = Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>
+
+async function buildQuery(parts: QueryParts, select: Select, environment: Environment): Promise<PersistentQuery> {
+  const { sources, sink } = parts
   await refuseControlTopic(sink.topic, environment)
   if (sources.some(({ topic }) => topic === sink.topic))
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
-  const declarations = [...sources, ...(parts.ownsSink ? [] : [sink])].map((source) => source.statement)
-  const applicationId = applicationIdOf(sink.topic, checksum([statement, ...declarations].join('\n')))
   return {
     ...parts,
-    applicationId,
+    ...settingsOf(environment),
+    applicationId: deriveApplicationId(parts),
     start: select.start ?? environment.start ?? 'beginning',
-    dialect: DIALECT,
-    unmask: environment.unmask === true,
+  }
+}
+
+/** Covers the dialect, because without a server nothing else records it. The ids of dialect 1 predate this. */
+function deriveApplicationId({ statement, sources, sink, ownsSink, dialect = 1 }: QueryParts): string {
+  const declarations = [...sources, ...(ownsSink ? [] : [sink])].map((source) => source.statement)
+  const version = dialect === 1 ? [] : [`dialect ${dialect}`]
+  return applicationIdOf(sink.topic, checksum([statement, ...declarations, ...version].join('\n')))
+}
+
+function settingsOf({ unmask, commitIntervalMs, cacheBytes, idleTimeoutMs, joinsCurrentRows }: Environment) {
+  return {
+    unmask: unmask === true,
     ...(commitIntervalMs !== undefined && { commitIntervalMs }),
     ...(cacheBytes !== undefined && { cacheBytes }),
     ...(idleTimeoutMs !== undefined && { idleTimeoutMs }),
-    ...(joinsCurrentRows === true && { joinsCurrentRows }),
+    ...(joinsCurrentRows !== undefined && { joinsCurrentRows }),
   }
 }
 

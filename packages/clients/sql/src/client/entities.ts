@@ -19,7 +19,7 @@ export interface QueryInfo {
   readonly sinkKafkaTopics: readonly string[]
   readonly queryType: 'PERSISTENT'
   /** The state on the responding server. */
-  readonly state: 'RUNNING' | 'ERROR'
+  readonly state: 'RUNNING' | 'PAUSED' | 'ERROR'
   readonly statusCount: Readonly<Record<string, number>>
   /** Ottla: the query's consumer group id, for looking up its lag. */
   readonly applicationId: string

@@ -25,8 +25,6 @@ const DESCRIBE_HINT = '`describe NAME` and `explain ID` have the details of one'
 const UNSUPPORTED: Readonly<Record<string, string | null>> = {
   alter: 'Use `create or replace`',
   assert: null,
-  pause: null,
-  resume: null,
   print: 'A query can read each topic: select _key, _value from orders emit changes',
   'run script': 'Use `ottla sql -f FILE`',
   'create type': null,
@@ -112,14 +110,18 @@ function parseBody(cursor: Cursor): StatementBody {
     while (cursor.next.type !== 'end') cursor.take()
     return { type: 'explain', subject: withErrorOffset(at, () => parseStatement(cursor.query.slice(at))) }
   }
-  if (cursor.accept('terminate')) return { type: 'terminate', id: cursor.accept('all') ? null : sourceName(cursor) }
+  const action = (['terminate', 'pause', 'resume'] as const).find((one) => cursor.accept(one))
+  if (action !== undefined) return { type: action, id: cursor.accept('all') ? null : sourceName(cursor) }
   if (cursor.accept('unset')) return { type: 'set', name: cursor.text('a setting', SET_EXAMPLE), value: null }
   if (cursor.accept('set')) {
     const name = cursor.text('a setting', SET_EXAMPLE)
     cursor.expect('=', SET_EXAMPLE)
     return { type: 'set', name, value: cursor.text('a value in quotes', SET_EXAMPLE) }
   }
-  return cursor.fail('"select", "create", "insert", "show", "describe", "explain", "drop" or "terminate"', EXAMPLE)
+  return cursor.fail(
+    '"select", "create", "insert", "show", "describe", "explain", "drop", "pause", "resume" or "terminate"',
+    EXAMPLE,
+  )
 }
 
 function rejectUnsupported(cursor: Cursor): void {

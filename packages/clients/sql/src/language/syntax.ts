@@ -202,6 +202,8 @@ export type InspectStatement =
   | { readonly type: 'describe'; readonly name: Name }
   | { readonly type: 'explain'; readonly subject: Name | Statement }
 
+export type QueryAction = 'terminate' | 'pause' | 'resume'
+
 export type StatementBody =
   | Create
   | InsertSelect
@@ -210,7 +212,7 @@ export type StatementBody =
   | InspectStatement
   | { readonly type: 'select'; readonly select: Select }
   /** `id` is null for all queries. */
-  | { readonly type: 'terminate'; readonly id: Name | null }
+  | { readonly type: QueryAction; readonly id: Name | null }
   /** `value` is null for `unset`. */
   | { readonly type: 'set'; readonly name: string; readonly value: string | null }
 

@@ -20,6 +20,7 @@ export interface Context {
   readonly isBatch?: boolean
   /** See `PlanOptions`. */
   readonly firstVersionTime?: ((at: number) => number | Promise<number>) | undefined
+  readonly onAggregate?: ((call: Expression) => void) | undefined
   readonly builder: StreamsBuilder
   readonly scope: Scope
   readonly resolver: Resolver<Rows>

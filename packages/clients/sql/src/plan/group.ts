@@ -107,8 +107,10 @@ export class Grouping {
     if (expression.type === 'column' && this.#inputKind === 'windows')
       return WINDOW_BOUNDS.get(expression.text.toLowerCase())
     if (expression.type !== 'call' || !aggregateNames.includes(expression.name)) return undefined
-    if (!this.#compiledAggregates.has(id))
+    if (!this.#compiledAggregates.has(id)) {
       this.#compiledAggregates.set(id, this.#compileAggregate(packArguments(expression)))
+      this.#context.onAggregate?.(expression)
+    }
     return this.#compiledAggregates.get(id)
   }
 

@@ -109,7 +109,7 @@ it.each([
   ],
   [
     'selct * from orders',
-    'there is selct where "select", "create", "insert", "show", "describe", "explain", "drop" or "terminate" should be. Write for example: select region, total from orders where total > 100 (character 1)',
+    'there is selct where "select", "create", "insert", "show", "describe", "explain", "drop", "pause", "resume" or "terminate" should be. Write for example: select region, total from orders where total > 100 (character 1)',
   ],
   [
     'select * orders',

@@ -54,6 +54,8 @@ export interface PlanOptions {
    * history of the source at index `at` begins. Older records join the current version.
    */
   readonly firstVersionTime?: Context['firstVersionTime']
+  /** Receives each distinct aggregate, in the order of the stored states. */
+  readonly onAggregate?: Context['onAggregate']
   /** A query that `ends` may use `order by` on a stream. A `persistent` query materializes its table. */
   readonly lifetime: 'ends' | 'continuous' | 'persistent'
 }
@@ -94,6 +96,7 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
     read: (at) => read(builder, at),
     onProblem,
     onSteps,
+    onAggregate: options.onAggregate,
     isBatch,
     firstVersionTime,
   }

@@ -55,6 +55,7 @@ export class RunningQuery {
       ...(cacheBytes !== undefined && { statestoreCacheMaxBytes: cacheBytes }),
       kafka,
       applicationId,
+      isPaused: query.isPaused === true,
       watermarks: usesEventTime(select, sources) ? { idleTimeoutMs } : undefined,
       onLateRecord: (_record, reason) => onProblem(describeLateRecord(reason), 'late'),
       mayProcess: () => {

@@ -60,6 +60,11 @@ export class Session {
       case 'insert values':
         await insertValues(statement, catalog, environment)
         return { type: 'done', command: null }
+      case 'pause':
+      case 'resume':
+        throw new SqlError(
+          `"${statement.type}" needs a SQL server. Without one, stop the command and run it again later`,
+        )
       case 'create':
       case 'insert select':
       case 'drop':
@@ -87,7 +92,7 @@ export class Session {
     const [before, environment] = [this.#catalog, this.#environment]
     if (statement.type === 'drop' && before.source(statement.name) === undefined)
       return await this.#dropFromEarlierSession(statement)
-    const command = await commandOf(statement, before, environment)
+    const command = await commandOf(statement, before, environment, (draft) => this.#refuseReplacement(draft))
     if (command === null) return null
     this.#catalog = before.with(command)
     for (const [id, running] of this.#running) {
@@ -104,6 +109,18 @@ export class Session {
       running.run().catch((error: unknown) => this.#failure.abort(error))
     }
     return command
+  }
+
+  /** Only a server remembers a query's current version. A script would repeat its output, or rerun an old version. */
+  async #refuseReplacement(command: Command): Promise<void> {
+    if (command.type !== 'create' || !command.replaces || command.query === null) return
+    const { id, applicationId, sink } = command.query
+    const running = Array.from(this.#running.values(), ({ query }) => query.applicationId)
+    const earlier = (await applicationsOf(this.#environment.kafka, sink.topic)).filter((one) => !running.includes(one))
+    if (!this.#running.has(id) && (earlier.length === 0 || earlier.includes(applicationId))) return
+    throw new SqlError(
+      `another query has written to ${sink.topic}, and only a SQL server can replace a query in place. To start over: drop ${sink.kind} ${sink.name}`,
+    )
   }
 
   /** Drops a sink created by an earlier session. Its queries are found by their group ids, which contain the topic. */

@@ -276,6 +276,7 @@ export class KafkaStreams {
           applicationServer: this.#options.applicationServer,
           numStandbyReplicas: this.#options.numStandbyReplicas ?? 0,
           waitingTopics: this.#options.waitingTopics,
+          isPaused: this.#options.isPaused === true,
           mayProcess: this.#options.mayProcess,
           onStateChange: this.#options.onStateChange,
           globals: this.#globals,

@@ -96,6 +96,8 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    * be a Java application. It changes the default of `commitIntervalMs` to 100 ms. Default: stream time, as in Java.
    */
   readonly watermarks?: WatermarkOptions | undefined
+  /** @internal Joins the group, which keeps its offsets from expiring, and serves queries, but reads no input. */
+  readonly isPaused?: boolean
   /** @internal Called before each record. While it returns false, processing pauses. May throw to fail the instance. */
   readonly mayProcess?: (() => boolean) | undefined
   /** @internal Receives each change in the size of the active tasks' in-memory state, in bytes. May throw on growth. */
@@ -121,6 +123,7 @@ const OPTIONS: OptionRules<KafkaStreamsOptions> = {
   reportIntervalMs: option.number,
   waitingTopics: option.function,
   watermarks: option.object,
+  isPaused: option.boolean,
   mayProcess: option.function,
   onStateChange: option.function,
   ...HANDLER_OPTIONS,

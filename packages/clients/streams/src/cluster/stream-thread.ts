@@ -56,6 +56,7 @@ export interface ThreadOptions {
   readonly applicationServer: string | undefined
   readonly numStandbyReplicas: number
   readonly waitingTopics: (() => readonly string[]) | undefined
+  readonly isPaused: boolean
   readonly mayProcess: (() => boolean) | undefined
   readonly onStateChange: ((bytes: number) => void) | undefined
   readonly handlers: ExceptionHandlers
@@ -162,7 +163,7 @@ export class StreamThread {
     })
     this.#standbys.start()
     this.#reports.start()
-    if (this.#progress !== undefined) {
+    if (this.#progress !== undefined && !this.#options.isPaused) {
       const { kafka, watermarks: { idleTimeoutMs = DEFAULT_IDLE_TIMEOUT_MS } = {} } = this.#options
       this.#watch(new WatermarkTracker(kafka, this.#progress, this.#inputs, idleTimeoutMs).run(this.#stopped.signal))
     }
@@ -365,7 +366,7 @@ export class StreamThread {
 
   /** Flushes the output of all tasks, then commits their offsets. */
   async #commit(isLast = false): Promise<void> {
-    const isEmitted = this.#progress === undefined || (await this.#advanceWatermarks())
+    const isEmitted = this.#progress === undefined || this.#options.isPaused || (await this.#advanceWatermarks())
     for (const { task } of this.tasks.values()) await task.drain()
     // Lost tasks have not released their share of the cache.
     this.#cache.bytes = 0
@@ -401,7 +402,7 @@ export class StreamThread {
 
   async #onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
     const waiting = this.#options.waitingTopics?.() ?? []
-    this.#consumer.pause(partitions.filter(({ topic }) => waiting.includes(topic)))
+    this.#consumer.pause(partitions.filter(({ topic }) => this.#options.isPaused || waiting.includes(topic)))
     // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs
     // would wait for its timeout.
     await this.#mutex.runExclusive(() => this.#ensureTransaction())

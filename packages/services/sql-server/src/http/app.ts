@@ -176,12 +176,13 @@ async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
     caller.kafka,
     queries.map(({ sink }) => sink.topic),
   )
+  const isActive = (id: string): boolean => log.catalog.queries.has(id) && !log.catalog.queries.get(id)!.isPaused
   const timeout = new AbortController()
   const timer = options.clock.schedule(limits.clientTimeoutMs, () => timeout.abort())
   const until = AbortSignal.any([signal, timeout.signal])
   try {
     for (const { id } of queries.filter(({ sink }) => rights.maySee(sink.topic))) {
-      while (log.catalog.queries.has(id) && (await runners.stateOf(id).running?.caughtUp(until)) !== true) {
+      while (isActive(id) && (await runners.stateOf(id).running?.caughtUp(until)) !== true) {
         if (until.aborted) return false
         await sleep(options.clock, STARTUP_POLL_MS)
         if (runners.stateOf(id).error !== null)

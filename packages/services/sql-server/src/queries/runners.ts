@@ -1,4 +1,5 @@
 /** Each server runs each persistent query. The group of a query divides its partitions among them. */
+import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, type CpuQuota, sleep } from '@ottla/base'
 import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
@@ -34,21 +35,38 @@ interface Accounts {
   readonly disk: StateAccount
 }
 
+/** False if a server must restart the query to get from one to the other. */
+export function isSameVersion(one: PersistentQuery, other: PersistentQuery | undefined): boolean {
+  return one === other || isDeepStrictEqual({ isPaused: false, ...one }, { isPaused: false, ...other })
+}
+
 class Runner {
+  readonly query: PersistentQuery
   readonly applicationId: string
   running: RunningQuery | null = null
   /** Cleared only once the query has passed the records on which it failed. */
   error: string | null = null
-  readonly problems: string[] = []
-  readonly losses = { late: 0, skipped: 0 }
+  readonly problems: string[]
+  readonly losses: { late: number; skipped: number }
   readonly #options: RunnersOptions
   readonly #ended: Promise<void>
   #lastAccounts: Accounts | undefined
   #isStopped = false
   #wake = (): void => {}
 
-  /** `predecessor` resolves when an earlier query with the same application id has released its files. */
-  constructor(query: PersistentQuery, options: RunnersOptions, predecessor: Promise<void> | undefined) {
+  /**
+   * `predecessor` resolves when an earlier query with the same application id has released its files. The counters of
+   * `replaced`, an earlier version of this query, continue.
+   */
+  constructor(
+    query: PersistentQuery,
+    options: RunnersOptions,
+    predecessor: Promise<void> | undefined,
+    replaced?: Runner,
+  ) {
+    this.query = query
+    this.problems = replaced?.problems ?? []
+    this.losses = replaced?.losses ?? { late: 0, skipped: 0 }
     this.#options = options
     this.applicationId = query.applicationId
     this.#ended = Promise.resolve(predecessor).then(() => this.#keepRunning(query))
@@ -154,7 +172,7 @@ class Runner {
     }
     try {
       const recover = async (): Promise<void> => {
-        if (this.error !== null && (await running.caughtUp())) this.error = null
+        if (this.error !== null && (query.isPaused === true || (await running.caughtUp()))) this.error = null
       }
       await Promise.race([
         Promise.all([running.run(), recover()]),
@@ -184,10 +202,13 @@ export class Runners {
   reconcile(): void {
     const queries = this.#isClosed ? new Map<string, PersistentQuery>() : this.#options.log.catalog.queries
     for (const [id, runner] of this.#runners) {
-      // After a truncation of the command log, the same id can belong to another query.
-      if (queries.get(id)?.applicationId === runner.applicationId) continue
+      const query = queries.get(id)
+      if (isSameVersion(runner.query, query)) continue
       this.#runners.delete(id)
       this.#retire(runner.applicationId, runner)
+      // After a truncation of the command log, the same id can belong to another query.
+      if (query?.applicationId === runner.applicationId)
+        this.#runners.set(id, new Runner(query, this.#options, this.#stopping.get(query.applicationId), runner))
     }
     for (const [id, query] of queries)
       if (!this.#runners.has(id))

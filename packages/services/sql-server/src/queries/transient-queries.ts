@@ -129,7 +129,7 @@ async function fromStore(
   { server, caller, environment }: Call,
 ): ReturnType<typeof pull> {
   const source = catalog.source(statement.select.from.name)
-  const writer = source && catalog.queriesOf(source.name).writers.find(({ ownsSink }) => ownsSink)
+  const writer = source && catalog.ownerOf(source.name)
   if (writer === undefined || statement.select.emit !== null) return null
   const { running, error } = server.runners.stateOf(writer.id)
   if (running === null || error !== null) return null
@@ -139,7 +139,9 @@ async function fromStore(
   return await pull(statement, running, environment).catch((failure: unknown) => {
     // A new query has not created its store yet.
     if (failure instanceof KafkaError && failure.code === 'UNKNOWN_TOPIC_OR_PARTITION') return null
-    throw (failure as Error).name === 'StreamsError' ? new ServerError(50_300, (failure as Error).message) : failure
+    // The partition is being restored, or its server has died.
+    if ((failure as Error).name === 'StreamsError') return null
+    throw failure
   })
 }
 

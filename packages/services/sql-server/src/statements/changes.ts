@@ -1,4 +1,4 @@
-/** `create`, `insert into ... select`, `drop` and `terminate`. */
+/** `create`, `insert into ... select`, `drop`, `pause`, `resume` and `terminate`. */
 import {
   type Catalog,
   type Change,
@@ -13,8 +13,10 @@ import type { EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
 import { grantsFor } from '../queries/grants.ts'
+import { watchRestarts } from '../queries/restarts.ts'
+import { isSameVersion } from '../queries/runners.ts'
 import { type Entry, statusOf } from './command-log.ts'
-import { catalogFor, namesIn, refuseCaseVariant, shadowedTopics } from './names.ts'
+import { authorizeReplacement, catalogFor, namesIn, refuseCaseVariant, shadowedTopics } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
 const MAX_ATTEMPTS = 10
@@ -22,11 +24,12 @@ const MAX_ATTEMPTS = 10
 type Authorization = Pick<Entry, 'grants' | 'shadows'>
 
 export async function change(statement: Change, call: Call): Promise<EntityBody> {
-  const { log, runners } = call.server
+  const { log, runners, options, limits } = call.server
   for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
     await runners.cleanUp(0)
     const { catalog } = log
     const visible = await catalogFor(namesIn(statement), call, catalog)
+    await authorizeReplacement(statement, catalog, call)
     let authorization: Authorization = {}
     const command = await commandOf(statement, visible, call.environment, async (draft) => {
       authorization = await check(draft, catalog, call)
@@ -39,13 +42,26 @@ export async function change(statement: Change, call: Call): Promise<EntityBody>
     const removes = command.type !== 'insert' && (command.type !== 'create' || command.replaces)
     const version = removes ? catalog.version : null
     const { id: author, principal } = call.caller
+    const untilRestarted = await watchRestarts(options.kafka, restartedBy(command, catalog))
     const offset = await log.append({ command, commandId, author, principal, version, ...authorization })
     if (offset === null) continue
     call.onChange(statement.type, commandId)
     if (removes) await finish(command, catalog, call)
-    return { '@type': 'currentStatus', commandId, commandStatus: statusOf(command), commandSequenceNumber: offset }
+    if (!(await untilRestarted(limits.clientTimeoutMs)))
+      throw new ServerError(50_300, 'the change is stored, but not every server has confirmed it yet')
+    return {
+      '@type': 'currentStatus',
+      commandId,
+      commandStatus: statusOf(command, catalog),
+      commandSequenceNumber: offset,
+    }
   }
   throw new ServerError(50_300, 'the statement conflicted repeatedly with concurrent catalog changes. Try again')
+}
+
+function restartedBy(command: Command, catalog: Catalog): PersistentQuery[] {
+  const { queries } = catalog.with(command)
+  return [...catalog.queries.values()].filter((old) => queries.has(old.id) && !isSameVersion(old, queries.get(old.id)))
 }
 
 /** Authorizes the command and checks limits, before anything changes in the cluster. */
@@ -57,10 +73,9 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   if (problem !== null) throw new SqlError(problem)
   refuseCaseVariant(command, call)
   const after = catalog.with(command)
-  const missingIn = (one: Catalog, other: Catalog) =>
-    [...one.queries.values()].filter(({ id }) => !other.queries.has(id))
-  const started = missingIn(after, catalog)
-  const ended = missingIn(catalog, after)
+  const started = 'query' in command && command.query !== null ? [command.query] : []
+  // Replacing, pausing and resuming a query need the same permissions as terminating it.
+  const ended = [...catalog.queries.values()].filter((query) => after.queries.get(query.id) !== query)
   const added = command.type === 'create' ? command.source : undefined
   const removed = catalog.sources.get(command.type === 'drop' ? command.name : (added?.name ?? ''))
   const topics = [...[...started, ...ended].flatMap(topicsOf), ...[added, removed].flatMap((one) => one?.topic ?? [])]
@@ -75,7 +90,7 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
       FORBIDDEN,
       `${added!.name} would shadow a topic for which you lack READ or WRITE. Choose another name`,
     )
-  if (started.length > 0 && after.queries.size > limits.persistentQueries)
+  if (after.queries.size > Math.max(catalog.queries.size, limits.persistentQueries))
     throw new SqlError(`there are ${limits.persistentQueries} persistent queries already. Terminate one of them`)
   if (added !== undefined && after.sources.size > limits.sources)
     throw new SqlError(`there are ${limits.sources} streams and tables already. Drop one of them`)
@@ -90,7 +105,7 @@ function authorizeTermination(query: PersistentQuery, rights: Rights, { caller, 
   if (isAuthor && caller.id !== '') return
   // The message names no topic of a query that the caller may not see.
   if (!rights.maySee(query.sink.topic))
-    throw new ServerError(FORBIDDEN, 'this would end a query that you may not see. `show queries` lists the others')
+    throw new ServerError(FORBIDDEN, 'this would affect a query that you may not see. `show queries` lists the others')
   rights.authorizeQuery(query)
   if (!isAuthor) requireTopicOwner(query.id, query.sink.topic, rights)
 }
@@ -120,7 +135,7 @@ async function finish(command: Command, before: Catalog, { server, environment }
 }
 
 function idOf(command: Command, catalog: Catalog): string {
-  if (command.type === 'terminate') return `terminate/${command.ids.length === 1 ? command.ids[0] : 'ALL'}/execute`
+  if ('ids' in command) return `${command.type}/${command.ids.length === 1 ? command.ids[0] : 'ALL'}/execute`
   if (command.type === 'drop') return `${catalog.sources.get(command.name)!.kind}/${command.name}/drop`
   const { kind, name } = command.type === 'create' ? command.source : command.query.sink
   return `${kind}/\`${name}\`/create`

@@ -159,7 +159,7 @@ export class CommandLog {
     const { command, commandId, version } = entry
     const before = this.catalog
     if ((version ?? before.version) !== before.version || before.validate(command) !== null) return false
-    this.statuses.set(commandId, { status: statusOf(command), topics: affectedTopics(command, before) })
+    this.statuses.set(commandId, { status: statusOf(command, before), topics: affectedTopics(command, before) })
     this.catalog = before.with(command)
     if (command.type === 'create') this.sourceEntries.set(command.source.name, entry)
     if (command.type === 'drop') this.sourceEntries.delete(command.name)
@@ -176,19 +176,22 @@ export class CommandLog {
 }
 
 function affectedTopics(command: Command, before: Catalog): string[] {
-  if (command.type === 'terminate') return command.ids.map((id) => before.queries.get(id)!.sink.topic)
+  if ('ids' in command) return command.ids.map((id) => before.queries.get(id)!.sink.topic)
   if (command.type === 'drop') return [before.sources.get(command.name)!.topic]
   return [command.type === 'create' ? command.source.topic : command.query.sink.topic]
 }
 
-export function statusOf(command: Command): CommandStatus {
+export function statusOf(command: Command, before: Catalog): CommandStatus {
   const done = (message: string, queryId: string | null = null): CommandStatus => ({
     status: 'SUCCESS',
     message,
     queryId,
   })
-  if (command.type === 'terminate') return done('Query terminated.')
+  if ('ids' in command) return done(`Query ${command.type}d.`)
   if (command.type === 'drop') return done(`Source \`${command.name}\` was dropped.`)
-  if (command.query !== null) return done(`Created query with ID ${command.query.id}`, command.query.id)
+  if (command.query !== null) {
+    const { id } = command.query
+    return done(`${before.queries.has(id) ? 'Replaced' : 'Created'} query with ID ${id}`, id)
+  }
   return done(command.type === 'create' && command.source.kind === 'table' ? 'Table created' : 'Stream created')
 }

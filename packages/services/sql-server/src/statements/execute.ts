@@ -55,6 +55,8 @@ async function bodyOf(statement: Statement, call: Call): Promise<EntityBody | nu
     case 'create':
     case 'insert select':
     case 'drop':
+    case 'pause':
+    case 'resume':
     case 'terminate':
       return await change(statement, call)
   }

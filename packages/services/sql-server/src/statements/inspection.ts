@@ -13,7 +13,7 @@ import {
 } from '@ottla/sql'
 import type { Entity, EntityBody, FieldInfo, QueryInfo, SchemaInfo, SourceInfo } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
-import { catalogFor, namesIn } from './names.ts'
+import { authorizeReplacement, catalogFor, namesIn } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
 const CONCURRENT_LAG_REQUESTS = 16
@@ -25,7 +25,8 @@ export async function inspectionResponse(
   inspection: Inspection,
   call: Call,
 ): Promise<EntityBody & Pick<Entity, 'rows'>> {
-  const { runners } = call.server
+  const { runners, log } = call.server
+  await authorizeReplacement(inspection, log.catalog, call)
   const all = await inspectCatalog(inspection, await catalogFor(namesIn(inspection), call), call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
   const shown = visible(all, rights)
@@ -37,7 +38,7 @@ export async function inspectionResponse(
     const missing = sources.find(({ topic }) => rights.isMissing(topic))?.topic
     const error =
       failure ?? (missing === undefined ? null : `the topic ${missing} is deleted. Create it again, or end the query`)
-    const state = error === null ? 'RUNNING' : 'ERROR'
+    const state = query.isPaused === true ? 'PAUSED' : error === null ? 'RUNNING' : 'ERROR'
     const maySeeCounts = call.caller.id === '' || sources.every(({ topic }) => rights.mayRead(topic))
     // Error messages can contain record values.
     const maySeeErrors = !query.unmask && maySeeCounts

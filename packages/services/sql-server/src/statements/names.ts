@@ -45,6 +45,19 @@ export async function catalogFor(
   return catalog.without(hidden)
 }
 
+/** Call before planning, whose errors describe what `create or replace` would replace. Rejects with ServerError. */
+export async function authorizeReplacement(statement: Statement, catalog: Catalog, call: Call): Promise<void> {
+  const create = statement.type === 'explain' && 'type' in statement.subject ? statement.subject : statement
+  if (create.type !== 'create' || create.ifExists !== 'replace' || call.caller.id === '') return
+  const topics = [catalog.source(create.name), catalog.sources.get(create.name.text)].flatMap((source) =>
+    source === undefined || call.server.log.sourceEntries.get(source.name)?.author === call.caller.id
+      ? []
+      : source.topic,
+  )
+  const rights = await Rights.of(call.caller.kafka, topics)
+  for (const topic of topics) if (!rights.maySee(topic)) rights.authorize('WRITE', topic)
+}
+
 /** An unquoted name prefers the upper-case declaration, which would capture the statements meant for another. */
 export function refuseCaseVariant(command: Command, { server, caller }: Call): void {
   if (command.type !== 'create') return

@@ -30,7 +30,13 @@ it('needs a login, and shows a user only what the ACLs allow', async () => {
   await expect(bob.execute('terminate all')).rejects.toThrow('a query that you may not see')
   await grant('read', 'SALES')
   await vi.waitFor(async () => expect(await rowsOf(bob, BY_KEY)).toEqual([{ REGION: 'EU', TOTAL: 1 }]), SOON)
-  for (const statement of ['terminate CTAS_SALES_1', 'terminate all', 'drop table sales'])
+  for (const statement of [
+    'pause all',
+    'resume CTAS_SALES_1',
+    'terminate CTAS_SALES_1',
+    'terminate all',
+    'drop table sales',
+  ])
     await expect(bob.execute(statement)).rejects.toMatchObject(FORBIDDEN)
   expect(await queriesOf(bob)).toHaveLength(1)
 }, 60_000)
@@ -52,6 +58,19 @@ it('starts a persistent query only for a user who may read its sources and write
   await bob.caughtUp()
   expect(await rowsOf(sql, BY_KEY)).toEqual([{ REGION: 'EU', TOTAL: 1 }])
   await expect(bob.execute('drop table sales delete topic')).rejects.toThrow('its topic or its schemas are not deleted')
+}, 60_000)
+
+it("neither reveals nor replaces another user's query", async () => {
+  const { sql, bob, grant } = await withBob()
+  await grant('read', 'orders')
+  await sql.execute(ORDERS + SALES)
+  const compatible = SALES.replace('create', 'create or replace')
+  const incompatible = compatible.replace('sum', 'max')
+  for (const statement of [incompatible, `explain ${incompatible}`])
+    await expect(bob.execute(statement)).rejects.toThrow('WRITE for the topic SALES')
+  await grant('write', 'SALES')
+  for (const statement of [compatible, 'pause all'])
+    await vi.waitFor(() => expect(bob.execute(statement)).rejects.toThrow('belongs to another user'), SOON)
 }, 60_000)
 
 it('masks tagged fields, also in a pull query, and does not copy them', async () => {

@@ -1,0 +1,129 @@
+import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { afterAll, expect, it } from 'vitest'
+import { DIALECT } from '../functions/legacy.ts'
+import { parse, parseScript } from '../language/statements.ts'
+import { type Environment, withSetting } from '../run/environment.ts'
+import { Script } from '../script.test-support.ts'
+import { Catalog } from './catalog.ts'
+import { type Change, checksum, draftCommand } from './commands.ts'
+
+const server = await startKafka({ topics: ['s', 'r', 't', 'u', 'raw'] })
+const kafka = new Kafka({ brokers: server.brokers })
+afterAll(async () => {
+  await kafka.close()
+  await server.stop()
+})
+const environment: Environment = { kafka, registry: new RegistryClient('http://127.0.0.1:1'), onProblem: () => {} }
+
+const declare = (kind: string, name: string, columns: string): string =>
+  `create or replace ${kind} ${name} (${columns}) with (kafka_topic = '${name}', value_format = 'json');`
+const S = declare('stream', 's', 'k int key, a int, b int')
+const T = declare('table', 't', 'id int primary key, x int, y int')
+const SOURCES = S + T + declare('stream', 'r', 'j int key, c int') + declare('table', 'u', 'v int primary key, z int')
+
+async function catalogAfter(script: string, initial = Catalog.EMPTY): Promise<Catalog> {
+  let [catalog, settings] = [initial, environment]
+  for (const statement of parseScript(script)) {
+    if (statement.type === 'set') settings = withSetting(settings, statement)
+    else {
+      const command = (await draftCommand(statement as Change, catalog, settings))!
+      expect(catalog.validate(command)).toBeNull()
+      catalog = catalog.with(command)
+    }
+  }
+  return catalog
+}
+
+const stream = (select: string): string => `create or replace stream o as select ${select};`
+const table = (select: string): string => `create or replace table o as select ${select};`
+const FILTER = stream('k, a, b from s where a > 0')
+const SUMS = table('k, sum(a / 2) as p, sum(b) as q from s group by k')
+const FINAL = table('k, count_distinct(a) as n from s window tumbling (1 hour) group by k emit final')
+const LOOKUP = stream('k, x from s join t on k = id')
+const PAIRS = stream('k, c from s left join r within 1 hour grace period 1 minute on k = j')
+const FOREIGN = table('id, z from t join u on x = v')
+
+it.each([
+  [FILTER, 'a > 0', 'b < 9'],
+  [FILTER, 'b from', 'b + 1 as b, a * b as c from'],
+  [SUMS, 'sum(b) as q from s', 'SUM(e.B) as q, sum(b) - sum(a / 2) as d from s e where a > 0'],
+  [FINAL, '(1 hour)', '(size 60 minutes) where a > 0'],
+  [LOOKUP, ';', ' where y > 0;'],
+  [PAIRS, ';', ' where a > c;'],
+  [FOREIGN, 'z from', 'z, y from'],
+  [table('x, count(*) as n from s join t on k = id group by x'), 'group', 'where a > 0 group'],
+  [table('id, x from t'), ';', ' where y > 0;'],
+])('upgrades `%s` from `%s` to `%s`', async (statement, from, to) => {
+  const before = await catalogAfter(`${SOURCES} set 'commit.interval.ms' = '7'; ${statement}`)
+  const { id, applicationId } = before.ownerOf('O')!
+  const changed = statement.replace(from, to)
+  expect([...(await catalogAfter(changed, before)).queries.values()]).toMatchObject([
+    { id, applicationId, commitIntervalMs: 7, statement: changed.slice(0, -1) },
+  ])
+})
+
+it.each([
+  [FILTER, 'a, b', 'a', 'the column B would be removed'],
+  [FILTER, 'a, b', 'b, a', 'the column A would move'],
+  [FILTER, 'b from', "'x' as b from", 'B INTEGER would change to B STRING'],
+  [FILTER, ';', ' partition by a;', '"partition by" would change from none to `a`'],
+  [FILTER, 'o as', "o with (kafka_topic = 'p') as", 'the topic would change from O to p'],
+  [FILTER, 'o as', "o with (value_format = 'avro') as", 'the value format would change from JSON to AVRO'],
+  [FILTER.replace('o as', "o with (value_format = 'delimited') as"), 'b from', 'b, 1 as c from', 'no field'],
+  [FILTER, 'from s', 'from r', 'the sources would change from stream S to stream R'],
+  [FILTER, 'from s', 'from s from 1 hour ago', 'the start position'],
+  [SUMS, 'sum(a / 2) as p, sum(b)', 'sum(b) as p, sum(a / 2)', 'from `sum(a / 2)`, `sum(b)` to `sum(b)`, `sum(a / 2)`'],
+  [SUMS, 'as q', 'as q, count(*) as n', 'the aggregates'],
+  [SUMS, 'sum(a / 2)', 'cast(sum(a / 2e0) as int)', 'the aggregates'],
+  [SUMS, ';', ' having sum(b) > 1;', '"having"'],
+  [table('a as g, count(*) as n from s group by a'), /\ba\b/g, 'b', '"group by" would change from `a` to `b`'],
+  [FINAL, '1 hour', '1 hour, grace period 1 minute', 'the window'],
+  [FINAL, 'final', 'changes', '"emit"'],
+  [LOOKUP, 'join', 'left join', 'the join would change from inner to left'],
+  [LOOKUP, 'x from', 'x, t._size as size from', 'the pseudocolumns'],
+  [LOOKUP, 'create', "set 'ottla.table.join' = 'current'; create", 'from temporal to current'],
+  [PAIRS, '1 hour', '2 hours', 'the join would change'],
+  [FOREIGN, 'x = v', 'y = v', 'the join condition'],
+  [FOREIGN, ';', ' where z > 0;', '"where"'],
+  [table('x, count(*) as n from t group by x'), 'group', 'where y > 0 group', '"where"'],
+  [`set 'ottla.unmask' = 'true'; ${FILTER}`, 'true', 'false', 'also needs --unmask'],
+])('refuses to change `%s` from `%s` to `%s`', async (statement, from, to, message) => {
+  const before = await catalogAfter(SOURCES + statement)
+  await expect(catalogAfter(statement.replace(from, to), before)).rejects.toThrow(message)
+})
+
+it('appends a column to a source in use, which a join can never use', async () => {
+  const catalog = await catalogAfter(SOURCES + LOOKUP + T.replace('y int', 'y int, w int') + LOOKUP)
+  await expect(catalogAfter(LOOKUP.replace('x from', 'x, w from'), catalog)).rejects.toThrow('without the new column W')
+  await expect(catalogAfter(T, catalog)).rejects.toThrow('in use by CSAS_O_4: the column W would be removed')
+})
+
+it('keeps the dialect', async () => {
+  const sources = await catalogAfter(SOURCES)
+  const legacy = sources.with((await draftCommand(parse(FILTER) as Change, sources, environment, 1))!)
+  expect((await catalogAfter(FILTER.replace('0', '1'), legacy)).ownerOf('O')!.dialect).toBe(1)
+})
+
+it('keeps the sampled types of an undeclared topic', async () => {
+  await kafka.producer().send('raw', { value: '{"n":1}' })
+  const before = await catalogAfter(table('n, count(*) from raw group by n'))
+  await kafka.producer().send('raw', { value: '{"n":"x","m":1}' })
+  const after = await catalogAfter(table('n, count(*) from raw where m > 0 group by n'), before)
+  expect(after.ownerOf('o')!.sources[0]!.columns[0]).toEqual(before.ownerOf('o')!.sources[0]!.columns[0])
+})
+
+it('without a server, resumes in the dialect of the state, and refuses a replacement', async () => {
+  const run = async (statement: string) => {
+    await using script = new Script(environment)
+    await script.run(S + statement)
+    return [...script.catalog.queries.values()][0]!
+  }
+  const applicationId = `sql-O-${checksum(FILTER + S)}`
+  await kafka.admin().groups.commit(applicationId, [{ topic: 's', partition: 0, offset: 0 }])
+  expect(await run(FILTER)).toMatchObject({ applicationId, dialect: 1 })
+  const fresh = FILTER.replace('o as', 'fresh as')
+  expect([(await run(fresh)).dialect, (await run(fresh)).dialect]).toEqual([DIALECT, DIALECT])
+  await expect(run(FILTER.replace('0', '1'))).rejects.toThrow('only a SQL server can replace')
+}, 60_000)

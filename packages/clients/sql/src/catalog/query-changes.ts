@@ -1,0 +1,127 @@
+/** Decides whether a new version of a query can continue with the offsets, stores and repartition topics of the old. */
+import { SqlError } from '../errors.ts'
+import { withStepLimit } from '../functions/work.ts'
+import { parse } from '../language/statements.ts'
+import { type Expression, type InsertSelect, isStar, mentionsColumn, type Select } from '../language/syntax.ts'
+import { identity } from '../plan/context.ts'
+import { planQuery } from '../plan/query.ts'
+import { Scope } from '../plan/scope.ts'
+import { localRows } from '../run/local-topology.ts'
+import { typeText } from '../types/type.ts'
+import type { PersistentQuery } from './catalog.ts'
+import { isTyped, type Source } from './source.ts'
+import { describeChange, incompatibleSourceChange, type Trait } from './source-changes.ts'
+
+/** Throws SqlError with the first incompatible difference. */
+export function checkUpgrade(before: PersistentQuery, after: PersistentQuery): void {
+  if (before.unmask && !after.unmask)
+    throw new SqlError(`${before.id} copies tagged fields, so its replacement also needs --unmask`)
+  const problem = describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleSourceChange(before.sink, after.sink)
+  if (problem !== null) throw upgradeError(before, problem)
+}
+
+/** The sources with which to plan `select` as the next version of a query. Throws SqlError. */
+export function upgradedSources(query: PersistentQuery, select: Select, current: readonly Source[]): Source[] {
+  const trait = (sources: readonly Source[]): Trait => ({
+    name: 'the sources',
+    text: sources
+      .map(({ statement, kind, name }) => `${statement === '' ? 'undeclared ' : ''}${kind} ${name}`)
+      .join(', '),
+  })
+  const problem = describeChange([trait(query.sources)], [trait(current)])
+  if (problem !== null) throw upgradeError(query, problem)
+  return current.map((source, at) => {
+    const { columns } = query.sources[at]!
+    const names = new Set(columns.map(({ name }) => name))
+    const added = source.columns.filter(({ name }) => !names.has(name))
+    // The state was computed with the types of the first sample, which a later sample must not change.
+    if (source.value.format === 'AUTO') return { ...source, columns: names.size === 0 ? [] : [...columns, ...added] }
+    if (select.joins.length === 0) return source
+    const selectsAll = select.items.some((item) => isStar(item) && item.struct === null)
+    const missing = added.find(({ name }) => selectsAll || mentionsColumn(select, [name.toUpperCase()]))
+    if (missing !== undefined)
+      throw upgradeError(query, `the join has stored rows of ${source.name} without the new column ${missing.name}`)
+    return { ...source, columns }
+  })
+}
+
+function upgradeError({ id }: PersistentQuery, problem: string): SqlError {
+  return new SqlError(
+    `${id} cannot be replaced in place: ${problem}. Use another name, or terminate ${id} first, which discards its state and offsets`,
+  )
+}
+
+function traitsOf({ statement, sources, dialect = 1, joinsCurrentRows }: PersistentQuery): Trait[] {
+  const { select } = parse(statement) as InsertSelect
+  const { joins, groupBy, partitionBy, having, where, emit, start } = select
+  const scope = new Scope(select, sources)
+  const aggregates: Expression[] = []
+  const { stores, internalTopics } = planQuery(select, {
+    sources,
+    dialect,
+    read: localRows,
+    now: () => 0,
+    onProblem: () => {},
+    onAggregate: (call) => void aggregates.push(call),
+    lifetime: 'persistent',
+  }).builder.build()
+  const clause = (name: string, expressions: readonly Expression[]): Trait => ({
+    name,
+    text: expressions.map(({ text }) => `\`${text}\``).join(', '),
+    identity: withStepLimit(() => JSON.stringify(expressions.map((one) => [identity(one, scope), literalTypes(one)]))),
+  })
+  // To retract a row, these queries evaluate the filter on its old value again, and need the same result as before.
+  const retracts = sources[0]!.kind === 'table' && joins.length + groupBy.length + aggregates.length > 0
+  const looksUpTable = sources[0]!.kind === 'stream' && joins.some(({ within }) => within === null)
+  return [
+    { name: 'the start position', text: typeof start === 'object' && start ? `${start.agoMs} ms ago` : (start ?? '') },
+    { name: 'the join', text: joins.map(joinText).join(', ') },
+    clause(
+      'the join condition',
+      joins.map(({ on }) => on),
+    ),
+    { name: "'ottla.table.join'", text: looksUpTable && joinsCurrentRows === true ? 'current' : 'temporal' },
+    { name: 'the pseudocolumns that the join stores', text: storedPseudoColumns(select, sources).join(', ') },
+    clause('"group by"', groupBy),
+    clause('"partition by"', partitionBy),
+    { name: 'the window', text: windowText(select) },
+    { name: '"emit"', text: emit ?? 'changes' },
+    // Each group remembers whether it has passed, to decide whether it needs a tombstone.
+    clause('"having"', having === null ? [] : [having]),
+    clause('the aggregates, which are stored in order,', aggregates),
+    clause('"where" over a joined or grouped table', retracts && where !== null ? [where] : []),
+    { name: 'the state stores', text: [...stores.keys()].sort().join(', ') },
+    { name: 'the repartition topics', text: [...internalTopics].sort().join(', ') },
+  ]
+}
+
+/** `identity` does not distinguish `n / 2` from `n / 2e0`. */
+function literalTypes(expression: Expression): string[] {
+  if (expression.type === 'call') return expression.args.flatMap(literalTypes)
+  return expression.type === 'value' ? [typeText(expression.of)] : []
+}
+
+/** Rows carry these only if the query mentions them. See `RecordReader`. */
+function storedPseudoColumns(select: Select, sources: readonly Source[]): string[] {
+  if (select.joins.length === 0) return []
+  const optional = ['_HEADERS', '_SIZE', ...(sources.every(isTyped) ? [] : ['_KEY'])]
+  return optional.filter((name) => mentionsColumn(select, [name]))
+}
+
+function joinText({ type, within }: Select['joins'][number]): string {
+  if (within === null) return type
+  const grace = within.graceMs === null ? '' : ` grace period ${within.graceMs} ms`
+  return `${type} within (${within.beforeMs} ms, ${within.afterMs} ms)${grace}`
+}
+
+function windowText({ window }: Select): string {
+  if (window === null) return ''
+  const { type, sizeMs, advanceMs, retentionMs, hasGrace, graceMs } = window
+  const parts = [
+    `${sizeMs} ms`,
+    type === 'hopping' && `advance by ${advanceMs} ms`,
+    retentionMs !== null && `retention ${retentionMs} ms`,
+    hasGrace && `grace period ${graceMs} ms`,
+  ]
+  return `${type} (${parts.filter(Boolean).join(', ')})`
+}

@@ -1,0 +1,89 @@
+import { typeText } from '../types/type.ts'
+import { type Column, type Encoding, isTyped, keyColumns, type Source } from './source.ts'
+
+/** Something that a replacement must preserve. */
+export interface Trait {
+  readonly name: string
+  /** Empty if there is none. */
+  readonly text: string
+  /** Compared instead of `text`, if there are several ways to write the same thing. */
+  readonly identity?: string
+}
+
+/** Describes the first difference between two lists of the same traits, or returns null. */
+export function describeChange(before: readonly Trait[], after: readonly Trait[]): string | null {
+  for (const [at, old] of before.entries()) {
+    const { text, identity = text } = after[at]!
+    if ((old.identity ?? old.text) !== identity)
+      return `${old.name} would change from ${old.text || 'none'} to ${text || 'none'}`
+  }
+  return null
+}
+
+/** Why existing records, and queries planned with `before`, do not fit `after`. null if it only appends columns. */
+export function incompatibleSourceChange(before: Source, after: Source): string | null {
+  return describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleColumnChange(before, after)
+}
+
+/** `after`, with the Protobuf null handling of a declaration that predates that property. */
+export function withInheritedEncodings(before: Source, after: Source): Source {
+  const inherit = (part: 'key' | 'value'): Encoding =>
+    before[part].nulls === undefined ? legacyEncoding(after[part]) : after[part]
+  return { ...after, key: inherit('key'), value: inherit('value') }
+}
+
+/** The encoding that the same declaration had in dialect 1. */
+export function legacyEncoding(encoding: Encoding): Encoding {
+  const { nulls, ...legacy } = encoding
+  return nulls === 'lost' ? legacy : encoding
+}
+
+function traitsOf(source: Source): Trait[] {
+  const { kind, isReadOnly, topic, key, value, window, timestamp } = source
+  const { schemaId: _evolves, ...valueEncoding } = value
+  return [
+    { name: 'the kind', text: isReadOnly ? `source ${kind}` : kind },
+    { name: 'the topic', text: topic },
+    { name: 'the key', text: isTyped(source) ? keyColumns(source).map(columnText).join(', ') : '' },
+    { name: 'the key format', text: encodingText(key) },
+    { name: 'the value format', text: encodingText(valueEncoding) },
+    { name: 'the window', text: window === null ? '' : `${window.type} (${window.sizeMs} ms)` },
+    { name: 'the timestamp column', text: timestamp?.column ?? '' },
+    { name: 'the timestamp format', text: timestamp?.pattern ?? '' },
+  ]
+}
+
+function incompatibleColumnChange(before: Source, after: Source): string | null {
+  const names = new Set(after.columns.map(({ name }) => name))
+  const removed = before.columns.find(({ name }) => !names.has(name))
+  if (removed !== undefined) return `the column ${removed.name} would be removed`
+  if (before.value.format === 'AUTO') return null
+  const oldColumns = before.columns.filter(({ role }) => role !== 'key')
+  const newColumns = after.columns.filter(({ role }) => role !== 'key')
+  for (const [at, old] of oldColumns.entries()) {
+    const column = newColumns[at]
+    // Protobuf's field numbers and `insert into ... values` depend on the position.
+    if (column?.name !== old.name) return `the column ${old.name} would move, but new columns must come last`
+    if (columnText(column) !== columnText(old))
+      return `the column ${columnText(old)} would change to ${columnText(column)}`
+  }
+  const added = newColumns[oldColumns.length]
+  if (added !== undefined && before.value.format === 'DELIMITED')
+    return `the existing DELIMITED records have no field for the new column ${added.name}`
+  return null
+}
+
+function columnText({ name, type, role, header = '' }: Column): string {
+  return `${name} ${typeText(type)}${role === 'header' ? ` HEADER(${header})` : ''}`
+}
+
+function encodingText({ format, delimiter = ',', isUnwrapped, schemaName, schemaId, nulls }: Encoding): string {
+  const details = [
+    delimiter !== ',' && `delimiter '${delimiter}'`,
+    isUnwrapped === true && 'unwrapped',
+    schemaName,
+    schemaId !== undefined && `schema ${schemaId}`,
+    nulls !== 'lost' && nulls,
+  ].filter(Boolean)
+  return details.length === 0 ? format : `${format} (${details.join(', ')})`
+}
