@@ -1,6 +1,7 @@
 import { connectRegistry, type Logger, type RegistryConnection, silentLogger } from '@ottla/base'
+import { type Awaitable, after } from './dsl/stream-steps.ts'
 import { StreamsError } from './errors.ts'
-import type { InputRecord, OutputRecord, RawRecord } from './record.ts'
+import type { InputRecord, OutputRecord, RawRecord, StreamRecord } from './record.ts'
 import type { ExceptionHandlers } from './runtime/exception-handlers.ts'
 import { GlobalStore } from './runtime/global-store.ts'
 import { markHandled } from './runtime/ordered-calls.ts'
@@ -9,7 +10,6 @@ import { checkCacheBytes } from './state/record-cache.ts'
 import type { StateStore } from './state/store.ts'
 import { VersionedStore } from './state/versioned-store.ts'
 import type { Topology } from './topology/topology.ts'
-import { PARTITION_TIME_HEADER, withTimeHeader } from './watermarks/headers.ts'
 import { combineWatermarks, Lineage } from './watermarks/lineage.ts'
 
 export interface TopologyRunnerOptions extends ExceptionHandlers {
@@ -116,12 +116,29 @@ export class TopologyRunner {
     await this.#processQueued(this.#options.recordsPerCommit ?? 1)
   }
 
-  /** @internal Like `process`, for a record that follows one with the later timestamp `partitionTime`. */
-  processOutOfOrder(topic: string, record: RawRecord, partitionTime: number): Promise<void> {
-    return this.process(topic, {
-      ...record,
-      headers: withTimeHeader(record.headers, PARTITION_TIME_HEADER, partitionTime),
-    })
+  /**
+   * @internal Like `process`, for a deserialized record of the topic `origin.topic`. It does not commit, and returns a
+   * promise only if it has to wait.
+   */
+  processDeserialized(record: StreamRecord): Awaitable<void> {
+    if (!this.#isStarted) return after(this.#start(), () => this.processDeserialized(record))
+    this.#task.processDeserialized(record)
+    return this.#processRepartitioned()
+  }
+
+  #processRepartitioned(): Awaitable<void> {
+    while (!this.#task.hasPendingCalls) {
+      const next = this.#takeOldest()
+      if (next === undefined) return undefined
+      this.#task.process(next)
+    }
+    return this.#task.finishCalls().then(() => this.#processRepartitioned())
+  }
+
+  /** @internal Flushes caches and stores. */
+  async commit(): Promise<void> {
+    await this.#commit()
+    await this.#processQueued(1)
   }
 
   /** @internal Sets the watermark of all source topics. Awaits `pause` after each result that becomes final. */
@@ -149,8 +166,7 @@ export class TopologyRunner {
   async punctuate(): Promise<void> {
     if (!this.#isStarted) await this.#start()
     this.#task.punctuate()
-    await this.#commit()
-    await this.#processQueued(1)
+    await this.commit()
   }
 
   /** Returns a store by its name, to look at its state. Throws StreamsError if there is none. */

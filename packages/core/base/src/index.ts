@@ -1,5 +1,6 @@
 export { abridged, abridgedString } from './abridged.ts'
 export { AssertionError, assert, unreachable } from './assert.ts'
+export { type Awaitable, after, recover } from './awaitable.ts'
 export { backoffMs } from './backoff.ts'
 export { assignBalanced } from './balanced-assignment.ts'
 export { BoundedDisk, type BoundedDiskOptions } from './bounded-disk.ts'
@@ -116,6 +117,7 @@ export type {
   ScramOptions,
 } from './sasl-options.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
+export { setField } from './set-field.ts'
 export { SortedMap } from './sorted-map.ts'
 export { compareStrings, splitList } from './strings.ts'
 export {

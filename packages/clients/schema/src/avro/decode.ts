@@ -1,6 +1,6 @@
 /** Decodes Avro's binary format, resolving the writer schema against the reader schema. */
 
-import { Decimal } from '@ottla/base'
+import { Decimal, setField } from '@ottla/base'
 import { ByteReader, ByteWriter } from '../bytes.ts'
 import type { MakeTime } from '../times.ts'
 import { budgetForData, STEP, spend, withBudget } from '../work.ts'
@@ -177,11 +177,6 @@ class Decoder {
     for (const { name, type, default: fallback } of missing) setField(record, name, fromDefault(type, fallback))
     return record
   }
-}
-
-function setField(record: Record<string, unknown>, name: string, value: unknown): void {
-  if (name !== '__proto__') record[name] = value
-  else Object.defineProperty(record, name, { value, enumerable: true, writable: true, configurable: true })
 }
 
 /** Avro's compatibility rules ignore logical types, so microseconds would pass as milliseconds. */

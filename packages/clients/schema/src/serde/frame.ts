@@ -11,7 +11,7 @@ const GUID_LENGTH = 16
 const LONG_LENGTH = 8
 const MAX_PLAUSIBLE_ID = 2 ** 24
 
-export const headerName = (part: 'key' | 'value'): string => `__${part}_schema_id`
+export const headerName = (part: 'key' | 'value'): string => (part === 'key' ? '__key_schema_id' : '__value_schema_id')
 
 /** The two identifiers of a registered schema. */
 export interface Registered {

@@ -1,9 +1,9 @@
-import { assertOptions, option, parseJson, refuseChangedByJson, stringifyJson } from '@ottla/base'
+import { after, assertOptions, option, parseJson, refuseChangedByJson, stringifyJson } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { decodeValue } from './decode.ts'
-import { andThen, type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
+import { type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
 import {
   isStandardSchema,
   jsonSchemaOf,
@@ -53,7 +53,7 @@ export function json(schema: object | string, options: StandardSchemaOptions = {
     schemaType: 'JSON',
     schema: parseJsonSchema(options.jsonSchema ?? jsonSchemaOf(schema)),
     indexes: null,
-    encode: (value, context) => andThen(validatedJson(schema, value, context), (text) => Buffer.from(text)),
+    encode: (value, context) => after(validatedJson(schema, value, context), (text) => Buffer.from(text)),
     decode: ({ data }) => validateOrThrow(schema, parseForValidation(data.toString())),
   })
 }

@@ -1,11 +1,13 @@
 /** Format-independent serde logic: registry access, subject naming and schema id framing. */
 
 import {
+  after,
   connectRegistry,
   type EncryptionObserver,
   type OptionRules,
   option,
   type RegistryConnection,
+  recover,
 } from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
 import { enabledRules, hasSecrets, RuleError } from '../contract/rule-set.ts'
@@ -95,11 +97,6 @@ export interface Format extends KnownSchema {
   readonly decode: (framed: Framed) => unknown
 }
 
-/** Like `Promise.then`, but stays synchronous if `result` is not a promise. */
-export function andThen<A, B>(result: A | Promise<A>, next: (result: A) => B | Promise<B>): B | Promise<B> {
-  return result instanceof Promise ? result.then(next) : next(result)
-}
-
 export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSerde<T, Input> {
   const override = options.registry === undefined ? undefined : connectRegistry({ url: options.registry })
   const sourceFor = (context: Context): SchemaSource =>
@@ -127,14 +124,14 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
   return {
     definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
     serialize: (value, context) =>
-      andThen(
-        orElse(
+      after(
+        recover(
           () => format.encode(value, context),
           (error) => throwRedacted(error, context),
         ),
         (plain) =>
-          andThen(idFor(context), (id) =>
-            andThen(hasRules(id.known) ? withRules(plain, id, bind(context)) : plain, (data) =>
+          after(idFor(context), (id) =>
+            after(hasRules(id.known) ? withRules(plain, id, bind(context)) : plain, (data) =>
               withId(data, id, context, options, format),
             ),
           ),
@@ -144,7 +141,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const payload = namedSchema(bytes, headers?.[headerName(part)])
       if (payload === null)
         throw new SchemaError('WRONG_FORMAT', `the ${part} has no schema id, so it was produced without a schema`)
-      return andThen(sourceFor(context).schema(payload.frame.schema, subjectOf(context), context), (known) => {
+      return after(sourceFor(context).schema(payload.frame.schema, subjectOf(context), context), (known) => {
         if (known.schemaType === format.schemaType) return read(framed(payload, known), bind(context)) as T
         throw new SchemaError(
           'WRONG_FORMAT',
@@ -153,14 +150,14 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       })
     },
     prepare: (context) =>
-      andThen(idFor(context), (id) =>
-        andThen(prepareRules(id, bind(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
+      after(idFor(context), (id) =>
+        after(prepareRules(id, bind(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
       ) as Promise<void> | undefined,
     prepareFor(bytes, context) {
       const frame = frameOf(bytes)
       if (frame === null) return undefined
       const source = sourceFor(context)
-      return andThen(source.schema(frame.schema, subjectOf(context), context), (known) =>
+      return after(source.schema(frame.schema, subjectOf(context), context), (known) =>
         source.contracts?.prepare(known, 'READ'),
       ) as Promise<void> | undefined
     },
@@ -205,7 +202,7 @@ function read(stored: Framed, binding: SerdeBinding): unknown {
   const migration = context.isInternal === true ? null : source.migration(subject, known, format)
   if (migration === null && known.ruleSet === undefined && !isSensitive(known)) return format.decode(stored)
   const decode = (plain: Framed): unknown =>
-    orElse(
+    recover(
       () => format.decode(plain),
       (error) => {
         throw redactError(error, known)
@@ -214,8 +211,8 @@ function read(stored: Framed, binding: SerdeBinding): unknown {
   if (migration === null && known.ruleSet === undefined) return decode(stored)
   const rules = ruleContext(binding)
   const message = format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes)
-  return andThen(migration, (migrate) =>
-    andThen(source.contracts!.read(stored, rules), (plain) => {
+  return after(migration, (migrate) =>
+    after(source.contracts!.read(stored, rules), (plain) => {
       // Unchanged data means that no rule has run, as for a schema of another subject.
       if (plain.data !== stored.data && hasSecrets(known.ruleSet))
         context.encryption?.decrypted(context, encryptedFields(known))
@@ -233,19 +230,9 @@ function prepareRules({ known }: WriterVersion, binding: SerdeBinding): Promise<
       String(migration['name']),
       'is a migration, but Streams state stores cannot wait for one',
     )
-  return andThen(contracts?.prepare(known, 'WRITE', ruleContext(binding)), () => contracts?.prepare(known, 'READ')) as
+  return after(contracts?.prepare(known, 'WRITE', ruleContext(binding)), () => contracts?.prepare(known, 'READ')) as
     | Promise<void>
     | undefined
-}
-
-/** Calls `failed` if `work` throws or rejects. */
-function orElse<T>(work: () => T | Promise<T>, failed: (error: unknown) => Promise<never>): T | Promise<T> {
-  try {
-    const result = work()
-    return result instanceof Promise ? result.catch(failed) : result
-  } catch (error) {
-    return failed(error)
-  }
 }
 
 function noRegistry({ topic, part }: Context): never {

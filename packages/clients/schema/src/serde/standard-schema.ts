@@ -1,9 +1,9 @@
 /** Schemas of zod, valibot, ArkType and others. See standardschema.dev for both specifications that are used here. */
-import { Decimal, mayLoseDigits, parseJson, stringifyJson } from '@ottla/base'
+import { after, Decimal, mayLoseDigits, parseJson, stringifyJson } from '@ottla/base'
 import { toJsonSchema } from '@valibot/to-json-schema'
 import { SchemaError } from '../format.ts'
 import { isPlainObject } from '../plain-object.ts'
-import { andThen, type Context } from './serde.ts'
+import { type Context } from './serde.ts'
 
 interface Issue {
   readonly message: string
@@ -93,7 +93,7 @@ function withNumbers(value: unknown): unknown {
 
 /** Returns the output of the schema. Throws TypeError with the first issues. */
 export function validateOrThrow(schema: StandardSchema, value: unknown): unknown {
-  return andThen(validate(schema, value), (result) => {
+  return after(validate(schema, value), (result) => {
     if (result.issues === undefined) return result.value
     const described = Array.from(result.issues.slice(0, 3), ({ message, path = [] }) => {
       const location = Array.from(path, (part) => String(typeof part === 'object' ? part.key : part)).join('.')
@@ -112,22 +112,22 @@ function validate(schema: StandardSchema, value: unknown): Result<unknown> | Pro
  * without unknown properties. If a transformation would change it again, it is the input.
  */
 export function validatedJson(schema: StandardSchema, value: unknown, context: Context): string | Promise<string> {
-  return andThen(validateOrThrow(schema, value), (output) => {
+  return after(validateOrThrow(schema, value), (output) => {
     const textIfRoundTrips = (written: unknown): string | null | Promise<string | null> => {
       const text = stringifyJson(written) as string | undefined
       if (text === undefined) return null
-      return andThen(validate(schema, parseForValidation(text)), (read) =>
+      return after(validate(schema, parseForValidation(text)), (read) =>
         !read.issues && isDeepEqual(read.value, output) ? text : null,
       )
     }
-    return andThen(textIfRoundTrips(output), (text) => {
+    return after(textIfRoundTrips(output), (text) => {
       if (text !== null) return text
       if (context.isInternal === true) {
         throw new TypeError(
           `the value would change on a round trip through "${context.topic}", because its schema transforms it or JSON cannot represent its type. Give the step another serde with \`{ ${context.part}: ... }\``,
         )
       }
-      return andThen(textIfRoundTrips(value), (given) => given ?? throwNotRoundTrippable())
+      return after(textIfRoundTrips(value), (given) => given ?? throwNotRoundTrippable())
     })
   })
 }

@@ -1,5 +1,6 @@
 /** Converts a source's records to rows. */
 
+import { type Awaitable, after, recover } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
 import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
@@ -7,7 +8,7 @@ import { BadRecord, type ProblemListener, SqlError } from '../errors.ts'
 import { timeOf } from '../functions/time.ts'
 import { parseWithPattern } from '../functions/time-patterns.ts'
 import type { Value } from '../language/syntax.ts'
-import { isObject, type JsonObject, type Row, type Window } from '../plan/row.ts'
+import { isObject, type JsonObject, objectOf, type Row, type Window } from '../plan/row.ts'
 import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
 import { BIGINT } from '../types/type.ts'
@@ -16,34 +17,39 @@ import { plainProtobuf, unwrapperFor } from './protobuf.ts'
 import { windowSuffixBytes } from './writer.ts'
 
 /**
- * Resolves to null for a record that does not fit a declared source, and reports it. Rejects with SqlError for all
- * other failures, such as that of the registry.
+ * Returns null for a record that does not fit a declared source, and reports it. Fails with SqlError for all other
+ * causes, such as the registry. Returns a promise only if it has to wait for the registry.
  */
-export async function readRow(
+export function readRow(
   source: Source,
   record: RawRecord,
   reader: RecordReader,
   onProblem: ProblemListener,
-): Promise<Row | null> {
-  const { topic, key, timestamp, partition, offset, headers } = record
-  try {
-    const value = record.value && (await readValue(source, record.value, record, reader))
-    const plain = { id: key && key.toString('latin1'), value, time: timestamp, partition, offset }
-    const row = {
-      ...plain,
-      ...(reader.needsHeadersOrSize && headersAndSize(await reader.maskedHeaders(record), record.value)),
-      ...(isTyped(source)
-        ? await readKey(source, key, headers, reader)
-        : { key: [key && (await reader.key(topic, key, headers))] }),
-    }
-    return source.timestamp === null || value === null ? row : { ...row, time: readTimestamp(source, row) }
-  } catch (error) {
-    if (!(error instanceof SqlError)) throw error
-    const message = `${topic}, partition ${partition}, offset ${offset}: ${error.message}`
-    if (!(error instanceof BadRecord && isTyped(source))) throw new SqlError(message)
-    onProblem(`skipped a record of ${message}`, 'skipped')
-    return null
-  }
+): Awaitable<Row | null> {
+  return recover<Row | null>(
+    () =>
+      after(record.value && readValue(source, record.value, record, reader), (value) =>
+        completeRow(source, record, value, reader),
+      ),
+    (error) => {
+      if (!(error instanceof SqlError)) throw error
+      const message = `${record.topic}, partition ${record.partition}, offset ${record.offset}: ${error.message}`
+      if (!(error instanceof BadRecord && isTyped(source))) throw new SqlError(message)
+      onProblem(`skipped a record of ${message}`, 'skipped')
+      return null
+    },
+  )
+}
+
+function completeRow(source: Source, record: RawRecord, value: Value, reader: RecordReader): Awaitable<Row> {
+  return after(readKey(source, record, reader), (key): Awaitable<Row> => {
+    const { partition, offset } = record
+    const time = source.timestamp === null || value === null ? record.timestamp : readTimestamp(source, key, value)
+    const plain = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
+    const row = windowSuffixBytes(source) === 0 ? plain : { ...plain, window: readWindow(record.key!, source) }
+    if (!reader.needsHeadersOrSize) return row
+    return reader.maskedHeaders(record).then((headers) => ({ ...row, ...headersAndSize(headers, record.value) }))
+  })
 }
 
 function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row, 'headers' | 'size'> {
@@ -53,34 +59,45 @@ function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row,
   return { headers: Object.fromEntries(last), size: value?.length ?? 0 }
 }
 
-async function readValue(source: Source, bytes: Buffer, record: RawRecord, reader: RecordReader): Promise<Value> {
+function readValue(source: Source, bytes: Buffer, record: RawRecord, reader: RecordReader): Awaitable<Value> {
   const { headers } = record
-  if (source.value.format === 'AUTO') return await reader.value(source.topic, bytes, headers)
-  const values = await readColumns(source, 'value', valueColumns(source), bytes, headers, reader)
+  if (source.value.format === 'AUTO') return reader.value(source.topic, bytes, headers)
   const headerColumns = source.columns.filter(({ role }) => role === 'header')
-  if (values === null || headerColumns.length === 0) return values
-  const visibleHeaders = await reader.maskedHeaders(record)
-  return {
-    ...values,
-    ...Object.fromEntries(headerColumns.map((column) => [column.name, headerValue(column, visibleHeaders)])),
-  }
+  return after(
+    readColumns(source, 'value', valueColumns(source), bytes, headers, reader),
+    (values): Awaitable<Value> => {
+      if (values === null || headerColumns.length === 0) return values
+      return reader.maskedHeaders(record).then((visibleHeaders) => ({
+        ...values,
+        ...Object.fromEntries(headerColumns.map((column) => [column.name, headerValue(column, visibleHeaders)])),
+      }))
+    },
+  )
 }
 
-async function readKey(
+function readKey(source: Source, { topic, key, headers }: RawRecord, reader: RecordReader): Awaitable<Value[]> {
+  if (!isTyped(source)) return after(key && reader.key(topic, key, headers), (value) => [value])
+  const windowBytes = windowSuffixBytes(source)
+  if (windowBytes === 0) return readKeyColumns(source, key, headers, reader)
+  if (key === null || key.length < windowBytes) throw new BadRecord('the key has no window')
+  return reader
+    .checkWindowedKey(source.topic, key, headers, source.key.format)
+    .then(() => readKeyColumns(source, key.subarray(0, -windowBytes), headers, reader))
+}
+
+function readKeyColumns(
   source: Source,
   bytes: Buffer | null,
   headers: RecordHeaders,
   reader: RecordReader,
-): Promise<Pick<Row, 'key' | 'window'>> {
-  const [columns, size] = [keyColumns(source), windowSuffixBytes(source)]
-  if (size > (bytes?.length ?? 0)) throw new BadRecord('the key has no window')
-  if (size > 0) await reader.checkWindowedKey(source.topic, bytes!, headers, source.key.format)
-  const inner = columns.length === 0 ? null : (bytes?.subarray(0, bytes.length - size) ?? null)
-  const values = inner && (await readColumns(source, 'key', columns, inner, headers, reader))
-  const key = columns.map(({ name }) => values?.[name] ?? null)
-  if (source.kind === 'table' && inner !== null && key.every((one) => one === null))
-    throw new BadRecord('a table row has a null key')
-  return size === 0 ? { key } : { key, window: readWindow(bytes!, source) }
+): Awaitable<Value[]> {
+  const columns = keyColumns(source)
+  if (bytes === null || columns.length === 0) return columns.map(() => null)
+  return after(readColumns(source, 'key', columns, bytes, headers, reader), (values) => {
+    const key = columns.map(({ name }) => values?.[name] ?? null)
+    if (source.kind === 'table' && key.every((one) => one === null)) throw new BadRecord('a table row has a null key')
+    return key
+  })
 }
 
 function readWindow(bytes: Buffer, { window }: Source): Window {
@@ -88,33 +105,39 @@ function readWindow(bytes: Buffer, { window }: Source): Window {
   return { start: timeAt(8), end: window!.type === 'session' ? timeAt(16) : timeAt(8) + window!.sizeMs }
 }
 
-async function readColumns(
+function readColumns(
   source: Source,
   part: 'key' | 'value',
   columns: readonly Column[],
   bytes: Buffer,
   headers: RecordHeaders,
   reader: RecordReader,
-): Promise<JsonObject | null> {
+): Awaitable<JsonObject | null> {
   const { format, isUnwrapped, delimiter = ',' } = source[part]
   const all = (values: readonly Value[]): JsonObject =>
-    Object.fromEntries(columns.map(({ name, type }, at) => [name, coerce(values[at]!, type, name)]))
+    objectOf(
+      columns,
+      columns.map(({ name, type }, at) => coerce(values[at]!, type, name)),
+    )
   const maskedRow = (): JsonObject => all(columns.map(() => MASKED))
   const unwrap = unwrapperFor(source[part])
   if (format === 'KAFKA' || format === 'DELIMITED' || format === 'PROTOBUF_NOSR') {
     // These formats have no field names, so any tag masks all columns.
-    if (await reader.isMasked(source.topic, bytes, headers, part)) return maskedRow()
-    if (format === 'PROTOBUF_NOSR')
-      return coerceFields(plainProtobuf(source[part], columns).decode(bytes), columns, '', unwrap)
-    return all(
-      format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
-    )
+    return after(reader.isMasked(source.topic, bytes, headers, part), (isMasked) => {
+      if (isMasked) return maskedRow()
+      if (format === 'PROTOBUF_NOSR')
+        return coerceFields(plainProtobuf(source[part], columns).decode(bytes), columns, '', unwrap)
+      return all(
+        format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
+      )
+    })
   }
-  const value = await reader.value(source.topic, bytes, headers, part, format)
-  if (value === null || value === MASKED) return value && maskedRow()
-  if (isUnwrapped === true) return all([value])
-  if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
-  return coerceFields(value, columns, '', unwrap)
+  return after(reader.value(source.topic, bytes, headers, part, format), (value) => {
+    if (value === null || value === MASKED) return value && maskedRow()
+    if (isUnwrapped === true) return all([value])
+    if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
+    return coerceFields(value, columns, '', unwrap)
+  })
 }
 
 function headerValue({ header }: Column, headers: RecordHeaders): Value {
@@ -124,7 +147,7 @@ function headerValue({ header }: Column, headers: RecordHeaders): Value {
   return header === undefined ? all : (all.findLast(({ KEY }) => KEY === header)?.VALUE ?? null)
 }
 
-function readTimestamp(source: Source, { key, value }: Row): number {
+function readTimestamp(source: Source, key: Row['key'], value: Value): number {
   const { column, pattern } = source.timestamp!
   const keyIndex = isTyped(source) ? keyColumns(source).findIndex(({ name }) => name === column) : -1
   return rowTime(keyIndex < 0 ? ((value as JsonObject)[column] ?? null) : key[keyIndex]!, column, pattern)

@@ -1,6 +1,6 @@
 /** SQL values in the representation that each encoder takes. */
 
-import { Decimal } from '@ottla/base'
+import { Decimal, setField } from '@ottla/base'
 import {
   type Avro,
   LABEL,
@@ -61,12 +61,12 @@ export function jsonValue(value: Value, type: SqlType = ANY): Value {
   if (Array.isArray(value)) return value.map((one: Value) => jsonValue(one, itemOf(type)))
   if (!isObject(value)) return value
   if (type.kind === 'ARRAY') return jsonValue(entryList(value, 'string'), type)
-  return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => {
-      const field = type.kind === 'STRUCT' ? findByName(type.fields, name) : undefined
-      return [field?.name ?? name, jsonValue(one, field?.type ?? itemOf(type))]
-    }),
-  )
+  const object: Record<string, Value> = {}
+  for (const name in value) {
+    const field = type.kind === 'STRUCT' ? findByName(type.fields, name) : undefined
+    setField(object, field?.name ?? name, jsonValue(value[name]!, field?.type ?? itemOf(type)))
+  }
+  return object
 }
 
 /** Converts a value to the schema's field names and well-known types. */

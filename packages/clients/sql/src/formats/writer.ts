@@ -1,9 +1,10 @@
+import { type Awaitable, after } from '@ottla/base'
 import type { RegistryClient } from '@ottla/schema'
 import { type Column, type Encoding, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
 import { jsonText } from '../functions/json.ts'
 import { keyData, keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
-import type { JsonObject, Result, Window } from '../plan/row.ts'
+import { type JsonObject, objectOf, type Result, type Window } from '../plan/row.ts'
 import { coerce } from '../types/coerce.ts'
 import { structOf } from '../types/type.ts'
 import { toDelimited, toKafka } from './plain.ts'
@@ -18,8 +19,8 @@ export interface EncodedRecord {
   readonly value: Buffer | null
 }
 
-/** `id` is the result's record key within the topology. Rejects with SqlError or SchemaError. */
-export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Promise<EncodedRecord>
+/** `id` is the result's record key within the topology. Fails with SqlError or SchemaError. */
+export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Awaitable<EncodedRecord>
 
 /** Registers the schemas that the source needs. Rejects with SchemaError. */
 export async function writerFor(source: Source, registry: RegistryClient): Promise<Writer> {
@@ -27,15 +28,16 @@ export async function writerFor(source: Source, registry: RegistryClient): Promi
   const { topic } = source
   const encodeKey = await encoder(source.key, keys, registry, { topic, part: 'key' })
   const encodeValue = await encoder(source.value, values, registry, { topic, part: 'value' })
-  const keyOfResult = async (
+  const keyOfResult = (
     { key, id, window }: Omit<Result, 'order'>,
     topologyKey?: string | null,
-  ): Promise<Buffer | null> => {
+  ): Awaitable<Buffer | null> => {
     if (source.key.format !== 'AUTO') {
       // As in ksqlDB, several null columns still form a key, unless they come from a record without one.
       const isNull = key.every((one) => one === null) && (key.length < 2 || id === null)
-      const bytes = isNull ? null : await encodeKey(key)
-      return bytes && source.window && window ? withWindow(bytes, window, source.window.type) : bytes
+      return after(isNull ? null : encodeKey(key), (bytes) =>
+        bytes && source.window && window ? withWindow(bytes, window, source.window.type) : bytes,
+      )
     }
     if (id !== undefined) return id === null ? null : Buffer.from(id, 'latin1')
     const text = topologyKey === undefined && key.some((one) => one !== null) ? keyOf(key) : (topologyKey ?? null)
@@ -45,10 +47,8 @@ export async function writerFor(source: Source, registry: RegistryClient): Promi
     source.value.format === 'AUTO'
       ? Buffer.from(jsonText(row))
       : encodeValue(values.map(({ name }) => (Object.hasOwn(row, name) ? row[name]! : null)))
-  return async (result, id) => ({
-    key: await keyOfResult(result, id),
-    value: result.row && (await valueOfRow(result.row)),
-  })
+  return (result, id) =>
+    after(keyOfResult(result, id), (key) => after(result.row && valueOfRow(result.row), (value) => ({ key, value })))
 }
 
 async function encoder(
@@ -65,7 +65,7 @@ async function encoder(
     const values = columns.map((column, at) => coerce(rawValues[at] ?? null, column.type, column.name))
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
-    const value = isUnwrapped ? values[0]! : Object.fromEntries(columns.map(({ name }, at) => [name, values[at]!]))
+    const value = isUnwrapped ? values[0]! : objectOf(columns, values)
     if (value === null) return null
     if (format === 'PROTOBUF_NOSR') return plainProtobuf(encoding, columns).encode(value)
     return withSchema === null ? Buffer.from(jsonText(jsonValue(value))) : withSchema(value)

@@ -18,7 +18,7 @@ export interface Aggregate {
   /** If true, `add` receives the sets of its task. */
   readonly needsSets?: boolean
   readonly initial: () => Value
-  /** May change `state`. */
+  /** Must not mutate `state`, which earlier results may share. */
   readonly add: (state: Value, value: Value, sets?: DistinctSets) => Value
   /** Retracts a value. Required for table aggregations. */
   readonly remove?: (state: Value, value: Value) => Value

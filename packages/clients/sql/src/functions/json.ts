@@ -1,4 +1,4 @@
-import { Decimal, jsonNumber, parseJson } from '@ottla/base'
+import { Decimal, jsonNumber, parseJson, setField } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import type { TimeKind } from '@ottla/schema'
 import type { Value } from '../language/syntax.ts'
@@ -35,11 +35,35 @@ function toJsonSafe(value: unknown): unknown {
   return Buffer.isBuffer(value) ? { base64: value.toString('base64') } : value
 }
 
+/** Copies only the arrays and objects in which a leaf changes. */
 function mapLeaves(value: unknown, change: (value: unknown) => unknown): unknown {
-  if (Array.isArray(value)) return value.map((one) => mapLeaves(one, change))
-  const isPlain = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
-  if (!isPlain) return change(value)
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapLeaves(one, change)]))
+  if (typeof value !== 'object' || value === null) return change(value)
+  if (Array.isArray(value)) {
+    let items: unknown[] | undefined
+    for (let at = 0; at < value.length; at++) {
+      const item = mapLeaves(value[at], change)
+      if (item !== value[at]) (items ??= value.slice())[at] = item
+    }
+    return items ?? value
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) return change(value)
+  let fields: Record<string, unknown> | undefined
+  for (const name in value) {
+    const original: unknown = value[name as keyof object]
+    const field = mapLeaves(original, change)
+    if (field !== original) setField((fields ??= { ...value }), name, field)
+  }
+  return fields ?? value
+}
+
+/** V8 copies shorter substrings. Longer ones reference the string that they were cut from. */
+const MIN_SLICE_LENGTH = 13
+
+/** Copies a value that will be retained, so that it cannot keep a larger string or a fetch buffer alive. */
+export function detached(value: Value): Value {
+  const mayBeView =
+    typeof value === 'string' ? value.length >= MIN_SLICE_LENGTH : typeof value === 'object' && value !== null
+  return mayBeView ? (parseTyped(stringifyTyped(value)) as Value) : value
 }
 
 /** Throws SyntaxError. */
@@ -72,13 +96,19 @@ export function decodeTyped(value: unknown): unknown {
   return type === 'bytes' ? Buffer.from(text, 'base64') : new Time(type as TimeKind, BigInt(text))
 }
 
+function stringifyTyped(value: unknown): string {
+  return JSON.stringify(mapLeaves(value, encodeTyped))
+}
+
+function parseTyped(text: string): unknown {
+  const value = parseJson(text)
+  return text.includes('\\u0000') ? mapLeaves(value, decodeTyped) : value
+}
+
 /** A type-preserving serde for a query's state stores and internal topics. */
 export const typedJson: Serde<unknown> = {
-  serialize: (value) => JSON.stringify(mapLeaves(value, encodeTyped)),
-  deserialize: (bytes) => {
-    const value = parseJson(bytes.toString())
-    return bytes.includes('\\u0000') ? mapLeaves(value, decodeTyped) : value
-  },
+  serialize: stringifyTyped,
+  deserialize: (bytes) => parseTyped(bytes.toString()),
 }
 
 /** A JSON string for equality tests. Decimals that differ only in scale yield the same string. */

@@ -10,12 +10,12 @@ export function asText(value: Value): string {
 export function stringOrBytes(bytes: Buffer): string | Buffer {
   const text = bytes.toString()
   const isUtf8 = !text.includes('\uFFFD') || Buffer.from(text).equals(bytes)
-  return isUtf8 && !bytes.includes(0) ? text : Buffer.from(bytes)
+  return isUtf8 && !text.includes('\0') ? text : Buffer.from(bytes)
 }
 
 /** Encodes a value as a topology key. A string and its UTF-8 bytes yield the same key, so they can be joined. */
 export function keyText(value: Value): string {
-  if (typeof value === 'string') return value.includes('\0') ? keyText(Buffer.from(value)) : value
+  if (typeof value === 'string') return value.includes('\0') ? keyText(Buffer.from(value)) : value.toWellFormed()
   if (Buffer.isBuffer(value)) return encodeTyped(stringOrBytes(value)) as string
   return value instanceof Time ? String(value) : identityOf(value)
 }

@@ -1,6 +1,7 @@
 import { SqlError } from '../errors.ts'
 import { type Aggregate, aggregateNamed, aggregateNames } from '../functions/aggregates.ts'
 import type { DistinctSets } from '../functions/distinct-sets.ts'
+import { detached } from '../functions/json.ts'
 import { Time } from '../functions/time.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
@@ -76,8 +77,8 @@ export class Grouping {
 
   contribution(rows: Rows): Contribution {
     return {
-      values: this.#groupKeys.map((one) => one.evaluate(rows)),
-      args: this.#aggregates.map(({ arg }) => arg(rows)),
+      values: this.#groupKeys.map((one) => detached(one.evaluate(rows))),
+      args: this.#aggregates.map(({ arg }) => detached(arg(rows))),
     }
   }
 

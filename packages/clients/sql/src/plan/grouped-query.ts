@@ -14,6 +14,7 @@ import { keyOf } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, WindowClause } from '../language/syntax.ts'
+import { sizeOf } from '../run/size.ts'
 import { isNumeric, type SqlType } from '../types/type.ts'
 import { type Context, type KeyPart, keyValues, nullOnError, RESULTS_STORE, withRowBudget } from './context.ts'
 import { compileExpression, condition } from './evaluate.ts'
@@ -21,6 +22,8 @@ import { type Contribution, type Group, Grouping, type GroupState } from './grou
 import type { Relation } from './join.ts'
 import { type Projection, projection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
+
+const STORE_OPTIONS = { store: RESULTS_STORE, miniBatch: { sizeOf } }
 
 export interface PlanOutput extends Omit<Projection<never>, 'row'> {
   readonly results: KStream<string, Result>
@@ -46,13 +49,10 @@ export function planAggregation(
   )
   const steps = stepsPerWindow(window)
   const stored = (state: unknown, window?: Window): Result => {
-    const group: Group = { ...(state as GroupState), window }
-    const tombstone = tombstoneFor(group.values, window)
-    const project = (): Result => ({
-      ...tombstone,
-      row: row(group, group.values),
-      order: order.map((one) => one(group)),
-    })
+    const { values, states } = state as GroupState
+    const group: Group = { values, states, window }
+    const tombstone = tombstoneFor(values, window)
+    const project = (): Result => ({ ...tombstone, row: row(group, values), order: order.map((one) => one(group)) })
     return withRowBudget(context, () => (passesHaving(group) === true ? project() : tombstone), tombstone, steps)
   }
   // A `having` clause that uses window bounds cannot be evaluated on the state alone, which lacks them.
@@ -65,8 +65,8 @@ export function planAggregation(
       const passes = withRowBudget(context, () => passesHaving(state), null, steps)
       return passes === true ? { ...state, wasShown: true } : state
     }
+  const types = keys.map(({ type }) => type)
   const resultsOf = (key: string, state: GroupState | null, window?: Window): [string, Result][] => {
-    const types = keys.map(({ type }) => type)
     const result = state === null ? tombstoneFor(keyValues(key, types, context.scope), window) : stored(state, window)
     const shouldEmit =
       result.row !== null || (emit !== 'final' && (state === null || alwaysEmits || state.wasShown === true))
@@ -91,7 +91,7 @@ export function planAggregation(
     .filter(hasGroup, { name: 'has-group' })
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
   const auxiliary = grouping.needsSets ? distinctStore(window) : undefined
-  if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE, auxiliary }))
+  if (window === null) return table(groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, auxiliary }))
   const graceMs = graceOf(window, emit, context)
   const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, auxiliary })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
@@ -103,7 +103,7 @@ export function planAggregation(
 const hasGroup = (_key: string, { values }: Contribution): boolean => !values.includes(null)
 
 function tombstoneFor(key: Result['key'], window: Window | undefined): Result {
-  return { row: null, order: [], key, ...(window && { window }) }
+  return window === undefined ? { row: null, order: [], key } : { row: null, order: [], key, window }
 }
 
 function rejectStar(): never {
@@ -154,7 +154,7 @@ function aggregateWindows(
   { initial, add, grouping, auxiliary }: Aggregators,
 ): KTable<Windowed<string>, GroupState> {
   const { type, sizeMs, advanceMs, retentionMs } = window
-  const options = { store: RESULTS_STORE, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
+  const options = { ...STORE_OPTIONS, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
   const merge = (_key: string, one: GroupState, other: GroupState): GroupState => grouping.merge(one, other)
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)

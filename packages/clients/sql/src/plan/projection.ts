@@ -1,5 +1,6 @@
 /** The columns of a result: their names, their types, and which of them are the key. */
 
+import { setField } from '@ottla/base'
 import { type Column, isTyped, keyColumns } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
@@ -87,22 +88,30 @@ export function projection<Input>(
     if (at >= 0) return (_input, key) => chargeFor(key[at] ?? null)
     return nullOnError(context, { type, evaluate: (input: Input) => coerce(evaluate(input), type, 'the result') }, text)
   }
-  const readers = parts.map(({ columns, fields }): ((input: Input, key: readonly Value[]) => [string, Value][]) => {
-    if (fields !== undefined) return (input) => Object.entries(chargeFor(fields(input)))
-    const values = columns.map((column) => [column.name, valueOf(column)] as const)
-    return (input, key) => values.map(([name, value]) => [name, value(input, key)])
+  type ColumnWriter = (row: Record<string, Value>, input: Input, key: readonly Value[]) => void
+  const writers = parts.flatMap(({ columns, fields }): ColumnWriter | ColumnWriter[] => {
+    if (fields !== undefined)
+      return (row, input) => {
+        for (const [name, value] of Object.entries(chargeFor(fields(input)))) setColumn(row, name, value)
+      }
+    return columns.map((column): ColumnWriter => {
+      const evaluate = valueOf(column)
+      return (row, input, key) => setColumn(row, column.name, evaluate(input, key))
+    })
   })
   return {
     columns: all.map(({ name, type }) => ({ name, type, role: keyNames.includes(name) ? 'key' : 'value' })),
     keyNames,
-    // An assignment would not create a column called `__proto__`.
-    row: (input, key) =>
-      Object.fromEntries(
-        readers
-          .flatMap((read) => read(input, key))
-          .map(([name, value]) => [name, value instanceof Time ? String(value) : value]),
-      ),
+    row: (input, key) => {
+      const row = {}
+      for (const write of writers) write(row, input, key)
+      return row
+    },
   }
+}
+
+function setColumn(row: Record<string, Value>, name: string, value: Value): void {
+  setField(row, name, value instanceof Time ? String(value) : value)
 }
 
 /** Names the select items in order. As in ksqlDB, a generated name avoids the columns of the sources. */

@@ -87,6 +87,7 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   const scope = new Scope(parsed, sources)
   const select = scope.isTyped ? parsed : withWindowStart(parsed)
   const builder = new StreamsBuilder({ value: typedJson })
+  if (lifetime !== 'persistent') builder.assumeSingleTask()
   const resolver = rowResolver(scope, options)
   const isBatch = lifetime === 'ends' && select.emit === null
   const base: Context = {

@@ -1,3 +1,4 @@
+import { setField } from '@ottla/base'
 import type { Value } from '../language/syntax.ts'
 
 export interface Window {
@@ -43,4 +44,11 @@ export interface Result {
   /** The bytes of the source's key, if the result keeps them. */
   readonly id?: string | null
   readonly window?: Window
+}
+
+/** Pairs columns with their values by position. */
+export function objectOf(columns: readonly { readonly name: string }[], values: readonly Value[]): JsonObject {
+  const object: Record<string, Value> = {}
+  for (let at = 0; at < columns.length; at++) setField(object, columns[at]!.name, values[at]!)
+  return object
 }

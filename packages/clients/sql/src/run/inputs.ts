@@ -1,4 +1,5 @@
 /** Finds the sources of a query. The columns of an undeclared topic come from its last records. */
+import { after } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import type { Catalog } from '../catalog/catalog.ts'
@@ -67,7 +68,7 @@ async function sampleColumns(
   const addRecords = async (records: readonly ConsumerRecord[]): Promise<null> => {
     for (const { topic, value, headers } of records) {
       if (value === null) continue
-      await reader.value(topic, value, headers).then(add)
+      await after(reader.value(topic, value, headers), add)
       sample.schemas.add(await reader.schemaType(value, headers))
       if (timeSlice.isOver) await timeSlice.pause()
     }

@@ -1,4 +1,4 @@
-import { type Serde, string, type Topic, topic } from '@ottla/client'
+import type { Awaitable } from '@ottla/base'
 import {
   type KStream,
   type StreamsBuilder,
@@ -8,33 +8,12 @@ import {
 } from '@ottla/streams'
 import type { Row } from '../plan/row.ts'
 
-/** Rows never leave the process, so they are serialized as numeric handles. */
-class RowHandles implements Serde<Row> {
-  readonly #rows = new Map<string, Row>()
-  #nextHandle = 0
+const NO_HEADERS = Object.freeze({})
 
-  serialize(row: Row): string {
-    const handle = String(this.#nextHandle++)
-    this.#rows.set(handle, row)
-    return handle
-  }
-
-  deserialize(bytes: Buffer): Row {
-    const handle = bytes.toString()
-    const row = this.#rows.get(handle)!
-    this.#rows.delete(handle)
-    return row
-  }
-}
-
-const handles = new RowHandles()
-
-function localTopic(name: string): Topic<string, Row> {
-  return topic(name, { key: string(), value: handles })
-}
+const topicOf = (at: number): string => `source-${at}`
 
 export function localRows(builder: StreamsBuilder, at: number): KStream<string, Row> {
-  return builder.stream(localTopic(`source-${at}`))
+  return builder.stream(topicOf(at))
 }
 
 /**
@@ -43,6 +22,8 @@ export function localRows(builder: StreamsBuilder, at: number): KStream<string, 
  */
 export class LocalTopology {
   readonly #runner: TopologyRunner
+  readonly #topics: string[] = []
+  #nextOffset = 0
 
   constructor(topology: Topology, options: Omit<TopologyRunnerOptions, 'now'> = {}) {
     // Queries use only the times of their rows.
@@ -50,16 +31,23 @@ export class LocalTopology {
   }
 
   /** Feeds a row to the source at index `at`. `partitionTime` is the newest time before it in its partition. */
-  async process(at: number, row: Row, partitionTime = -1): Promise<void> {
-    const key = row.id === null ? null : Buffer.from(row.id)
-    const record = {
-      key,
-      value: Buffer.from(handles.serialize(row)),
+  process(at: number, row: Row, partitionTime = -1): Awaitable<void> {
+    const topic = (this.#topics[at] ??= topicOf(at))
+    const offset = this.#nextOffset++
+    const origin =
+      partitionTime > row.time ? { topic, partition: 0, offset, partitionTime } : { topic, partition: 0, offset }
+    return this.#runner.processDeserialized({
+      key: row.id,
+      value: row,
       timestamp: row.time,
-      headers: {},
-    }
-    if (partitionTime > row.time) await this.#runner.processOutOfOrder(`source-${at}`, record, partitionTime)
-    else await this.#runner.process(`source-${at}`, record)
+      headers: NO_HEADERS,
+      origin,
+    })
+  }
+
+  /** Call it after each run of rows, so that the stores release their buffers and report their size. */
+  commit(): Promise<void> {
+    return this.#runner.commit()
   }
 
   releaseHistory(): void {

@@ -4,7 +4,7 @@ import { Masks, RecordDecoder } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
 import type { Environment } from './environment.ts'
-import { type ReaderOptions, RecordReader } from './records.ts'
+import { type MaskLookup, type ReaderOptions, RecordReader } from './records.ts'
 
 /** A running query checks the permission to unmask again after this time. */
 const UNMASK_LEASE_MS = 5000
@@ -71,10 +71,15 @@ function decoderFor({ kafka, registry }: Environment): RecordDecoder {
   return new RecordDecoder(registry, kafka.engine.world.clock)
 }
 
-async function masksFor({ kafka: { engine }, registry }: Environment): Promise<Pick<Masks, 'of'>> {
+async function masksFor({ kafka: { engine }, registry }: Environment): Promise<MaskLookup> {
   const masks = new Masks(registry, () => engine.world.clock.monotonic())
-  const cluster = { hasNoSchemas: await hasNoSchemas(engine) }
-  return { of: (source) => masks.of({ ...source, ...cluster }) }
+  const isSchemaless = await hasNoSchemas(engine)
+  return {
+    of: ({ topics, part, schema }) => {
+      const source = { topics, part, schema, hasNoSchemas: isSchemaless }
+      return masks.cached(source) ?? masks.of(source)
+    },
+  }
 }
 
 async function checkUnmask(topics: readonly string[], { kafka }: Environment): Promise<void> {

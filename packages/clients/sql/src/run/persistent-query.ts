@@ -60,7 +60,7 @@ export class RunningQuery {
       onLateRecord: (_record, reason) => onProblem(describeLateRecord(reason), 'late'),
       mayProcess: () => {
         parts.steps.reset()
-        return options.mayProcess?.() ?? true
+        return !parts.timeSlice.isYielding && (options.mayProcess?.() ?? true)
       },
     })
   }

@@ -1,4 +1,4 @@
-import { Mutex, sleep } from '@ottla/base'
+import { type Awaitable, after, Mutex, recover, sleep } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import {
   type PartitionRange,
@@ -87,7 +87,9 @@ export class Query {
   readonly #inputs: Inputs
   readonly #topology: LocalTopology
   /** Results not yet delivered to the view. */
-  #results: (readonly [key: string, result: Result])[] = []
+  #results: Result[] = []
+  /** For a table, only the last undelivered result of each key counts. */
+  readonly #latestResults = new Map<string, Result>()
   #changes: JsonObject[] = []
   readonly #onMemory: OpenOptions['onMemory']
   readonly #stepCounter: RecordSteps
@@ -297,7 +299,8 @@ export class Query {
 
   #collectResult(key: string, result: Result): void {
     if (this.kind === 'stream' && result.row === null) return
-    if (this.table !== null) this.#results.push([key, result])
+    if (this.table !== null && this.kind === 'table') this.#latestResults.set(key, result)
+    else if (this.table !== null) this.#results.push(result)
     else if (!this.#isLimitReached) {
       const row = this.kind === 'table' ? this.#rows.change(key, result) : result.row
       if (row !== null) this.#changes.push(row)
@@ -334,7 +337,10 @@ export class Query {
       }
       if (this.#isLimitReached) break
       this.#stepCounter.reset()
-      for (const at of sourceIndexes) if (sources[at]!.topic === record.topic) await this.#feed(at, record)
+      for (const at of sourceIndexes) {
+        const pending = sources[at]!.topic === record.topic ? this.#feed(at, record) : undefined
+        if (pending !== undefined) await pending
+      }
     }
     if (this.#times !== null && this.#dropsLateRecords)
       await this.#advanceWatermark(this.ends ? this.#times.historyWatermark : this.#times.watermark, view, isCaughtUp)
@@ -344,23 +350,27 @@ export class Query {
     return this.#isLimitReached ? (records.at(-1) ?? null) : null
   }
 
-  async #feed(at: number, record: ConsumerRecord): Promise<void> {
+  #feed(at: number, record: ConsumerRecord): Awaitable<void> {
     const source = this.#inputs.sources[at]!
     if (at === 0) this.#progress.records++
-    const row = await readRow(source, record, this.#inputs.reader, this.#environment.onProblem)
-    const partitionTime = this.#times?.observe(at, record, row !== null && hasEventTime(source, row) ? row.time : -1)
-    if (row === null) return
-    try {
-      await this.#topology.process(at, row, this.#dropsLateRecords ? partitionTime : -1)
-    } catch (error) {
-      throw withRecordContext(error, record)
-    }
+    return after(readRow(source, record, this.#inputs.reader, this.#environment.onProblem), (row) => {
+      const partitionTime = this.#times?.observe(at, record, row !== null && hasEventTime(source, row) ? row.time : -1)
+      if (row === null) return undefined
+      return recover(
+        () => this.#topology.process(at, row, this.#dropsLateRecords ? partitionTime : -1),
+        (error) => {
+          throw withRecordContext(error, record)
+        },
+      )
+    })
   }
 
   async #emit(view: View, isCaughtUp: boolean): Promise<void> {
+    await this.#topology.commit()
     const rows = this.table === null ? this.#changes : this.#applyResults(this.table)
     this.#changes = []
     this.#results = []
+    this.#latestResults.clear()
     this.#pendingBytes = 0
     if (!this.ends) this.#rows.evictOldWindows()
     this.#reportMemory()
@@ -368,12 +378,9 @@ export class Query {
     if (rows.length > 0) await view.add(rows, isCaughtUp)
   }
 
-  /** Only the last change of each key counts. */
   #applyResults(table: ResultTable): JsonObject[] {
-    if (this.kind === 'stream') return table.append(this.#results.map(([, result]) => result))
-    return Array.from(new Map(this.#results), ([key, result]) => table.change(key, result)).filter(
-      (row) => row !== null,
-    )
+    if (this.kind === 'stream') return table.append(this.#results)
+    return Array.from(this.#latestResults, ([key, result]) => table.change(key, result)).filter((row) => row !== null)
   }
 }
 

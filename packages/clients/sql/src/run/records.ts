@@ -1,4 +1,4 @@
-import { type RegistryConnection, readFailureCause } from '@ottla/base'
+import { type Awaitable, after, type RegistryConnection, readFailureCause } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
@@ -32,6 +32,10 @@ export type RawRecord = Pick<
   'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'
 >
 
+export interface MaskLookup {
+  of(source: Parameters<Masks['of']>[0]): Awaitable<Mask>
+}
+
 type KeyOrValue = 'key' | 'value'
 
 const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
@@ -46,7 +50,7 @@ export interface ReaderOptions {
   /** Called before each key or value is decoded. Rejects once the user may no longer unmask. */
   readonly authorize?: () => Promise<void>
   /** null shows classified fields. */
-  readonly masks: Pick<Masks, 'of'> | null
+  readonly masks: MaskLookup | null
   /** Called for each masked key or value. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
 }
@@ -77,27 +81,28 @@ export class RecordReader {
   }
 
   /** Decodes a value or, if `part` is 'key', the key of a declared source. */
-  async value(
+  value(
     topic: string,
     bytes: Buffer,
     headers: RecordHeaders,
     part: KeyOrValue = 'value',
     format?: Format,
-  ): Promise<Value> {
+  ): Awaitable<Value> {
     const payload = detectSchema(bytes, headers[headerName(part)])
     const source = { topic, part, headers, format }
-    const value = payload === null ? undefined : await this.#decode(source, payload, false)
-    if (value !== undefined) return value
-    const mask = await this.#maskOf(source, null)
-    return mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)
+    return after(payload === null ? undefined : this.#decode(source, payload, false), (value) => {
+      if (value !== undefined) return value
+      return after(this.#maskOf(source, null), (mask) => (mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)))
+    })
   }
 
   /** True if a tag masks these bytes. If `bytes` is null, checks the tags of the topic. */
-  async isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: KeyOrValue): Promise<boolean> {
+  isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: KeyOrValue): Awaitable<boolean> {
     const source = { topic, part, headers }
     const payload = bytes && detectSchema(bytes, headers[headerName(part)])
-    const hasSchema = payload !== null && (await this.#decode(source, payload, true)) !== undefined
-    return (await this.#maskOf(source, hasSchema ? payload : null)) !== null
+    return after(payload === null ? undefined : this.#decode(source, payload, true), (value) =>
+      after(this.#maskOf(source, value === undefined ? null : payload), (mask) => mask !== null),
+    )
   }
 
   /** Rejects if the key is masked, because declaring a window would otherwise expose its last bytes. */
@@ -140,39 +145,39 @@ export class RecordReader {
   }
 
   /** The key of an undeclared topic. null if the query does not use it. */
-  async key(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
+  key(topic: string, bytes: Buffer, headers: RecordHeaders): Awaitable<Value> {
     if (!this.#readsKeys) return null
     const payload = detectSchema(bytes, headers[headerName('key')])
     const source = { topic, part: 'key', headers } as const
-    const value = payload === null ? undefined : await this.#decode(source, payload, true)
-    if (value !== undefined) return value === null ? null : asText(value)
-    const mask = await this.#maskOf(source, null)
-    return mask === null ? stringOrBytes(bytes) : asText(maskedPlain(bytes, mask) ?? MASKED)
+    return after(payload === null ? undefined : this.#decode(source, payload, true), (value): Awaitable<Value> => {
+      if (value !== undefined) return value === null ? null : asText(value)
+      return after(this.#maskOf(source, null), (mask) =>
+        mask === null ? stringOrBytes(bytes) : asText(maskedPlain(bytes, mask) ?? MASKED),
+      )
+    })
   }
 
   /** null if no tag applies. */
-  async #maskOf(source: PayloadContext, payload: SchemaPayload | null): Promise<Mask | null> {
-    const { topic, part, headers } = source
+  #maskOf(source: PayloadContext, payload: SchemaPayload | null): Awaitable<Mask | null> {
+    const { topic, part } = source
     const { masks, onMask } = this.#options
     if (masks === null) return null
-    const origin = originOf(
-      Object.entries(headers).map(([key, value]) => ({ key, value: [value].flat().at(-1) ?? null })),
-    )
-    const topics = origin === null ? [topic] : [topic, origin]
-    const mask = await masks.of({ topics, part, schema: payload?.frame.schema ?? null })
-    if (!mask.isNeeded) return null
-    const refusal = this.#refusalOf(topic, mask)
-    if (refusal === null) {
-      onMask?.(topic, mask)
-      return mask
-    }
-    if (mask.isOutage) throw new SqlError(refusal)
-    const ownMask = await this.#ownMask(masks, source, payload)
-    throw this.#refusalOf(topic, ownMask) === null ? new BadRecord(refusal) : new SqlError(refusal)
+    return after(masks.of({ topics: topicsOf(source), part, schema: payload?.frame.schema ?? null }), (mask) => {
+      if (!mask.isNeeded) return null
+      const refusal = this.#refusalOf(topic, mask)
+      if (refusal === null) {
+        onMask?.(topic, mask)
+        return mask
+      }
+      if (mask.isOutage) throw new SqlError(refusal)
+      return this.#ownMask(masks, source, payload).then((ownMask) => {
+        throw this.#refusalOf(topic, ownMask) === null ? new BadRecord(refusal) : new SqlError(refusal)
+      })
+    })
   }
 
   /** Any writer can name a foreign schema or origin, so only the topic's own tags may stop a query. */
-  async #ownMask(masks: Pick<Masks, 'of'>, source: PayloadContext, payload: SchemaPayload | null): Promise<Mask> {
+  async #ownMask(masks: MaskLookup, source: PayloadContext, payload: SchemaPayload | null): Promise<Mask> {
     const isOwn = payload !== null && (await this.#ownSchema(source, payload)) !== null
     return await masks.of({ topics: [source.topic], part: source.part, schema: isOwn ? payload.frame.schema : null })
   }
@@ -252,6 +257,14 @@ export class RecordReader {
         )
     }
   }
+}
+
+/** The topic, and for a dead letter also its original topic. */
+function topicsOf({ topic, headers }: PayloadContext): string[] {
+  const lastValues = []
+  for (const key in headers) lastValues.push({ key, value: [headers[key]].flat().at(-1) ?? null })
+  const origin = lastValues.length === 0 ? null : originOf(lastValues)
+  return origin === null ? [topic] : [topic, origin]
 }
 
 function usesSchemas(format: Format | undefined): boolean {

@@ -2,7 +2,11 @@ const OBJECT_BYTES = 48
 
 /** An estimate in bytes of the memory that a value takes. */
 export function sizeOf(value: unknown): number {
-  if (typeof value === 'string' || Buffer.isBuffer(value)) return OBJECT_BYTES + value.length
+  if (typeof value === 'string') return OBJECT_BYTES + value.length
   if (typeof value !== 'object' || value === null) return 8
-  return Object.values(value).reduce<number>((sum, one) => sum + sizeOf(one), OBJECT_BYTES)
+  let bytes = OBJECT_BYTES
+  if (Array.isArray(value)) for (const item of value) bytes += sizeOf(item)
+  else if (Buffer.isBuffer(value)) bytes += value.length
+  else for (const name in value) bytes += sizeOf(value[name as keyof object])
+  return bytes
 }

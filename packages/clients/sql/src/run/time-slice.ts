@@ -1,4 +1,4 @@
-import { type Clock, type CpuQuota } from '@ottla/base'
+import { type Awaitable, type Clock, type CpuQuota } from '@ottla/base'
 import { withQuota } from './cpu-quota.ts'
 
 const TIME_SLICE_MS = 5
@@ -8,6 +8,8 @@ export class TimeSlice {
   readonly #clock: Clock
   readonly #quota: CpuQuota | undefined
   #endMs: number
+  #undelivered = 0
+  #isYielding = false
   #lastDelivery: Promise<unknown> = Promise.resolve()
 
   constructor(clock: Clock, quota?: CpuQuota) {
@@ -20,6 +22,11 @@ export class TimeSlice {
     return this.#clock.monotonic() > this.#endMs || this.#quota?.isExceeded === true
   }
 
+  /** True while a result of `inOrder` waits only for the next time slice. Further input would just queue up. */
+  get isYielding(): boolean {
+    return this.#isYielding
+  }
+
   async pause(): Promise<void> {
     await new Promise<void>((resolve) => this.#clock.defer(resolve))
     await withQuota(this.#quota, () => {})
@@ -27,12 +34,24 @@ export class TimeSlice {
   }
 
   /** Delivers concurrent results in call order, yielding between time slices. */
-  inOrder<T>(result: Promise<T>): Promise<T> {
-    const settled = result.catch(() => {})
-    this.#lastDelivery = this.#lastDelivery.then(async () => {
-      await settled
-      if (this.isOver) await this.pause()
+  inOrder<T>(result: Awaitable<T>, deliver: (result: T) => void): Awaitable<void> {
+    if (this.#undelivered === 0 && !(result instanceof Promise)) {
+      if (!this.isOver) return deliver(result)
+      this.#isYielding = true
+    }
+    this.#undelivered++
+    const settled = Promise.resolve(result).catch(() => {})
+    const delivery = this.#lastDelivery.then(async () => {
+      try {
+        await settled
+        if (this.isOver) await this.pause()
+        deliver(await result)
+      } finally {
+        this.#undelivered--
+        this.#isYielding = false
+      }
     })
-    return this.#lastDelivery.then(() => result)
+    this.#lastDelivery = delivery.catch(() => {})
+    return delivery
   }
 }

@@ -39,7 +39,7 @@ export class TimestampMerger {
   add(records: readonly ConsumerRecord[]): ConsumerRecord[] {
     const last = records.at(-1)!
     const queue = this.#queues.get(`${last.topic}/${last.partition}`)!
-    queue.records = [...queue.records.slice(queue.nextIndex), ...records]
+    queue.records = queue.records.slice(queue.nextIndex).concat(records)
     queue.nextIndex = 0
     queue.isFullyFetched = last.offset >= queue.to - 1
     this.#bufferedCount += records.length

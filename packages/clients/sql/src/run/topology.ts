@@ -1,6 +1,7 @@
 /** The topology of a persistent query. */
 
-import { bytes, partitionOfKey, type Serde, topic } from '@ottla/client'
+import { after, recover } from '@ottla/base'
+import { bytes, partitionOfKey, type RecordHeaders, type Serde, topic } from '@ottla/client'
 import { headerName } from '@ottla/schema'
 import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
@@ -8,7 +9,7 @@ import { refuseControlTopic } from '../catalog/commands.ts'
 import { isTyped, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
-import { type Writer, windowSuffixBytes, writerFor } from '../formats/writer.ts'
+import { type EncodedRecord, type Writer, windowSuffixBytes, writerFor } from '../formats/writer.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect, Select } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
@@ -24,6 +25,7 @@ import { TimeSlice } from './time-slice.ts'
 export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
   readonly topology: Topology
   readonly steps: RecordSteps
+  readonly timeSlice: TimeSlice
   readonly hasWindows: boolean
   readonly select: Select
 }
@@ -54,13 +56,13 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
       topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })))
     const decode: Processor<string, Buffer, string, Row> =
       (context) =>
-      async ({ key, value, timestamp, origin, headers }) => {
+      ({ key, value, timestamp, origin: { partition, offset }, headers }) => {
         const raw = key === null ? null : Buffer.from(key, 'latin1')
-        const row = await timeSlice.inOrder(
-          readRow(source, { ...origin, topic: source.topic, key: raw, value, timestamp, headers }, reader, onProblem),
-        )
-        steps.reset()
-        if (row !== null) context.forward({ key, value: row, timestamp: row.time })
+        const record = { topic: source.topic, partition, offset, key: raw, value, timestamp, headers }
+        return timeSlice.inOrder(readRow(source, record, reader, onProblem), (row) => {
+          steps.reset()
+          if (row !== null) context.forward({ key, value: row, timestamp: row.time })
+        })
       }
     return topics.get(source.topic)!.processValues(decode, {
       name: `read-${at}-${source.topic}`,
@@ -93,6 +95,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     topology: builder.build(),
     stored,
     steps,
+    timeSlice,
     hasWindows: select.window !== null,
     select,
   }
@@ -102,11 +105,14 @@ function sinkEncoder(
   { sink, ownsSink }: PersistentQuery,
   environment: Environment,
 ): Processor<string, Result, Buffer, Buffer> {
-  let writer: Writer | undefined
+  let write: Writer = async (result, id) => {
+    write = await writerFor(sink, environment.registry)
+    return await write(result, id)
+  }
   const columns = valueColumns(sink)
   const renames = !ownsSink && isTyped(sink)
   return (context) =>
-    async ({ key: id, value: original, timestamp, headers }) => {
+    ({ key: id, value: original, timestamp, headers }) => {
       // Column names from an undeclared topic may differ in case from those of the sink.
       const entries = renames && original.row ? Object.entries(original.row) : null
       const result =
@@ -116,24 +122,26 @@ function sinkEncoder(
               ...original,
               row: Object.fromEntries(entries.map(([name, value]) => [findByName(columns, name)?.name ?? name, value])),
             }
-      writer ??= await writerFor(sink, environment.registry)
-      // The schema id headers of the input record do not apply to the result.
-      const staleHeaders = [
-        headerName('value'),
-        ...(result.id === undefined || isTyped(sink) ? [headerName('key')] : []),
-      ]
-      const forwardedHeaders = Object.fromEntries(
-        Object.entries(headers).filter(([name]) => !staleHeaders.includes(name)),
-      )
-      try {
-        const { key, value } = await writer(result, id)
+      const forward = ({ key, value }: EncodedRecord): void => {
         const { column = '', pattern = null } = (ownsSink && sink.timestamp) || {}
         const time =
           column === '' || result.row === null ? timestamp : rowTime(result.row[column] ?? null, column, pattern)
-        context.forward({ key: key!, value: value!, timestamp: time, headers: forwardedHeaders })
-      } catch (error) {
-        if (!(error instanceof BadRecord)) throw error
-        environment.onProblem(`skipped a row of ${sink.name}: ${error.message}`, 'skipped')
+        const keepsKey = result.id !== undefined && !isTyped(sink)
+        context.forward({ key: key!, value: value!, timestamp: time, headers: withoutSchemaIds(headers, keepsKey) })
       }
+      return recover(
+        () => after(write(result, id), forward),
+        (error) => {
+          if (!(error instanceof BadRecord)) throw error
+          environment.onProblem(`skipped a row of ${sink.name}: ${error.message}`, 'skipped')
+        },
+      )
     }
+}
+
+/** The schema id headers of the input record do not apply to the result. */
+function withoutSchemaIds(headers: RecordHeaders, keepsKey: boolean): RecordHeaders {
+  const stale = keepsKey ? [headerName('value')] : [headerName('key'), headerName('value')]
+  if (!stale.some((name) => name in headers)) return headers
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !stale.includes(name)))
 }

@@ -1,5 +1,5 @@
 /** Coerces values to SQL types. */
-import { Decimal } from '@ottla/base'
+import { Decimal, setField } from '@ottla/base'
 import { MASKED } from '@ottla/schema'
 import { BadRecord, SqlError } from '../errors.ts'
 import { describeValue } from '../functions/comparisons.ts'
@@ -30,13 +30,21 @@ export function coerce(given: Value, type: SqlType, path: string, unwrap?: Unwra
 
 /** Coerces an object's fields, matching names case-insensitively. Missing fields become null. */
 export function coerceFields(value: JsonObject, fields: readonly Field[], path = '', unwrap?: Unwrap): JsonObject {
-  let upper: ReadonlyMap<string, Value> | undefined
-  const find = (name: string): Value => {
-    if (Object.hasOwn(value, name)) return value[name]!
-    upper ??= new Map(Object.entries(value).map(([key, one]) => [key.toUpperCase(), one]))
-    return upper.get(name.toUpperCase()) ?? null
+  const result: Record<string, Value> = {}
+  let byUpperCase: ReadonlyMap<string, Value> | undefined
+  for (const { name, type } of fields) {
+    const field = Object.hasOwn(value, name)
+      ? value[name]
+      : (byUpperCase ??= indexByUpperCase(value)).get(name.toUpperCase())
+    setField(result, name, coerce(field ?? null, type, path + name, unwrap))
   }
-  return Object.fromEntries(fields.map(({ name, type }) => [name, coerce(find(name), type, path + name, unwrap)]))
+  return result
+}
+
+function indexByUpperCase(object: JsonObject): Map<string, Value> {
+  const index = new Map<string, Value>()
+  for (const name in object) index.set(name.toUpperCase(), object[name]!)
+  return index
 }
 
 function convert(value: Exclude<Value, null>, type: SqlType, path: string, unwrap?: Unwrap): Value {
@@ -49,7 +57,7 @@ function convert(value: Exclude<Value, null>, type: SqlType, path: string, unwra
       return Buffer.isBuffer(value) ? value.toString('base64') : asText(value)
     case 'INTEGER':
     case 'BIGINT':
-      return integerOf(value, type.kind === 'INTEGER' ? 32 : 64)
+      return integerOf(value, type.kind === 'INTEGER' ? 2 ** 31 : 2 ** 63)
     case 'DOUBLE': {
       const number = isNotFinite(value) ? value : numberOf(value)
       return number === null ? null : Number(number)
@@ -100,11 +108,10 @@ export function numberOf(value: Value): Numeric | null {
   return isNumeric ? withSqlErrors(() => simplify(Decimal.of(value.trim()))) : null
 }
 
-function integerOf(value: Value, bits: number): Value {
+function integerOf(value: Value, limit: number): Value {
   const number = numberOf(value)
   const whole = number === null ? null : roundTo(number, 0, 'down')
   if (whole === null || (typeof whole === 'number' && !Number.isFinite(whole))) return null
-  const limit = 2 ** (bits - 1)
   if ((whole as number) < -limit || (whole as number) >= limit) return null
   // Otherwise it would be treated as floating-point.
   return typeof whole === 'number' && !Number.isSafeInteger(whole) ? BigInt(whole) : whole

@@ -42,6 +42,7 @@ export class ActiveTask {
       if (input === null) break
       this.task.process(input.take())
     }
+    this.task.endBatch()
     return count
   }
 

@@ -1,8 +1,10 @@
 // The steps that aggregate records by key, and by key and window.
 
 import type { StreamRecord } from '../record.ts'
-import type { ProcessorSupplier } from '../runtime/processor.ts'
+import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
+import { type AggregateState, MiniBatch, type MiniBatchOptions } from '../state/mini-batch.ts'
+import type { CachingStore } from '../state/record-cache.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import { latenessClock } from '../watermarks/watermark.ts'
@@ -15,6 +17,7 @@ export interface Aggregation<K, V, A> {
   readonly initial: () => A | null
   /** Returns the new value. null deletes the key. */
   readonly next: (key: K, value: V, old: A | null) => Awaitable<A | null>
+  readonly miniBatch?: MiniBatchOptions | undefined
 }
 
 export const counting: Aggregation<unknown, unknown, number> = {
@@ -26,10 +29,30 @@ export function reducing<K, V>(reducer: (old: V, value: V) => Awaitable<V>): Agg
   return { initial: () => null, next: (_key, value, old) => (old === null ? value : reducer(old, value)) }
 }
 
-export function aggregate<K, V, A>(storeName: string, { initial, next }: Aggregation<K, V, A>): ProcessorSupplier {
+/** A record cache forwards the results itself, so it must see every update at once. */
+function batched<K, A>(
+  context: ProcessorContext,
+  { cache }: CachingStore<A>,
+  options: MiniBatchOptions | undefined,
+  state: AggregateState<K, A>,
+): AggregateState<K, A> {
+  if (options === undefined || cache !== null) return state
+  const batch = new MiniBatch(state, options)
+  context.onBatchEnd(() => batch.flush())
+  return batch
+}
+
+export function aggregate<K, V, A>(
+  storeName: string,
+  { initial, next, miniBatch }: Aggregation<K, V, A>,
+): ProcessorSupplier {
   return (context) => {
     const store = context.store<KeyValueStore<K, A>>(storeName)
     const forward = forwarder(context, store)
+    const state = batched<K, A>(context, store, miniBatch, {
+      get: (key) => store.get(key),
+      put: (key, _start, value, timestamp, cause) => void store.update(key, value, timestamp, cause),
+    })
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined || value === null || value === undefined) {
@@ -38,14 +61,14 @@ export function aggregate<K, V, A>(storeName: string, { initial, next }: Aggrega
       let stored: ValueAndTimestamp<A> | null
       let oldValue: A | null
       const run = (): Awaitable<A | null> => {
-        stored = store.get(key)
+        stored = state.get(key, 0)
         oldValue = stored === null ? initial() : stored.value
         return next(key, value, oldValue)
       }
       return context.call(record, run, (newValue) => {
         const newest = Math.max(timestamp, stored?.timestamp ?? timestamp)
         // Java's changelog has the time of the record for deleted keys.
-        store.update(key, newValue, newValue === null ? timestamp : newest, record)
+        state.put(key, 0, newValue, newValue === null ? timestamp : newest, record)
         forward({ ...record, value: { newValue, oldValue }, timestamp: newest })
       })
     }
@@ -55,24 +78,25 @@ export function aggregate<K, V, A>(storeName: string, { initial, next }: Aggrega
 export function aggregateWindows<K, V, A>(
   storeName: string,
   windows: TimeWindows,
-  { initial, next }: Aggregation<K, V, A>,
+  { initial, next, miniBatch }: Aggregation<K, V, A>,
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
     const forward = forwarder(context, store)
+    const state = batched<K, A>(context, store, miniBatch, { get: store.fetch.bind(store), put: store.put.bind(store) })
     const timeOf = latenessClock(context.watermarkOf(storeName))
     const update = (record: StreamRecord<K, V>, window: Window): void => {
       const { key, value, timestamp } = record
       let stored: ValueAndTimestamp<A> | null
       let oldValue: A | null
       const run = (): Awaitable<A | null> => {
-        stored = store.fetch(key, window.start)
+        stored = state.get(key, window.start)
         oldValue = stored === null ? initial() : stored.value
         return next(key, value, oldValue)
       }
       context.call(record, run, (newValue) => {
         const newest = Math.max(timestamp, stored?.timestamp ?? timestamp)
-        store.put(key, window.start, newValue, newValue === null ? timestamp : newest, record)
+        state.put(key, window.start, newValue, newValue === null ? timestamp : newest, record)
         forward({ ...record, key: { key, window }, value: { newValue, oldValue }, timestamp: newest })
       })
     }

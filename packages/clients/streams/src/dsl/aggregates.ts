@@ -83,7 +83,7 @@ export class Aggregates<K, V> {
   /** All aggregations of a group with a name share one repartition topic. */
   source(storeName: string): GraphNode {
     const { isRekeyed, name } = this.#grouping
-    if (!isRekeyed) return this.#node
+    if (!isRekeyed || this.#graph.hasSingleTask) return this.#node
     const node = repartitionNode(this.#graph, this.#node, name ?? storeName, this.serdes)
     if (this.#repartition !== null && name !== undefined) {
       this.#graph.addAgain(this.#repartition)

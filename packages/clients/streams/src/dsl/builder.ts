@@ -31,6 +31,11 @@ export class StreamsBuilder {
     this.#graph = new Graph(defaults, (graph, node, serdes) => new KStream(graph, node, serdes))
   }
 
+  /** @internal Declares that only a `TopologyRunner` will run the topology. Call it before adding steps. */
+  assumeSingleTask(): void {
+    this.#graph.hasSingleTask = true
+  }
+
   /**
    * Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. With a
    * pattern, it reads all topics whose whole names match, including those that are created later. Throws StreamsError

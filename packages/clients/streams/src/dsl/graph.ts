@@ -39,6 +39,8 @@ type NewStream = (graph: Graph, node: GraphNode, serdes: KeyValueSerdes<unknown,
 export class Graph {
   /** The serdes of keys and values for which the application does not choose one. */
   readonly defaults: KeyValueSerdes<unknown, unknown>
+  /** True if all records pass through one task, so that aggregations of streams need no repartition topic. */
+  hasSingleTask = false
   readonly #newStream: NewStream
   #nodes: GraphNode[] = []
   #nextNameIndex = 0

@@ -43,7 +43,11 @@ export class KGroupedStream<K, V> {
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
     options: TableOptions<A> = {},
   ): KTable<K, A> {
-    const aggregation = { initial: initializer, next: aggregator as Aggregation<K, V, A>['next'] }
+    const aggregation = {
+      initial: initializer,
+      next: aggregator as Aggregation<K, V, A>['next'],
+      miniBatch: options.miniBatch,
+    }
     return this.#table('KSTREAM-AGGREGATE-', aggregation, options)
   }
 

@@ -1,4 +1,5 @@
 import type { Serde } from '@ottla/client'
+import type { MiniBatchOptions } from '../state/mini-batch.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import type { ConsumedOptions, Partitioner } from '../topology/topology.ts'
 import type { Auxiliary } from './auxiliary-store.ts'
@@ -60,6 +61,11 @@ export interface StoreOptions<V> extends ValueOptions<V> {
   readonly caching?: boolean
   /** @internal Only for aggregations of a stream. */
   readonly auxiliary?: Auxiliary | undefined
+  /**
+   * @internal For `aggregate` over a stream, without windows or with time windows. Keys must be primitives, the
+   * aggregator must not mutate its state, and no other step may read the store.
+   */
+  readonly miniBatch?: MiniBatchOptions | undefined
 }
 
 /** Options for results by window or session. */

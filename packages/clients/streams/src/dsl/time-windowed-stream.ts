@@ -66,7 +66,11 @@ export class TimeWindowedKStream<K, V> {
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
     options: WindowStoreOptions<A> = {},
   ): KTable<Windowed<K>, A> {
-    const aggregation = { initial: initializer, next: aggregator as Aggregation<K, V, A>['next'] }
+    const aggregation = {
+      initial: initializer,
+      next: aggregator as Aggregation<K, V, A>['next'],
+      miniBatch: options.miniBatch,
+    }
     return this.#table('KSTREAM-AGGREGATE-', aggregation, options)
   }
 

@@ -32,6 +32,8 @@ export interface ProcessorContext {
   readonly codecOf: (topic: string) => CodecOf
   /** Runs a callback after the stores are restored, before the first record. Standby tasks skip it. */
   readonly onStart: (run: () => void) => void
+  /** Runs a callback after each run of records, and before each commit. */
+  readonly onBatchEnd: (run: () => void) => void
   /** Schedules a punctuator on stream time or wall-clock time. */
   readonly schedule: (
     type: 'STREAM_TIME' | 'WALL_CLOCK_TIME',

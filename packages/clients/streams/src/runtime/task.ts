@@ -91,6 +91,7 @@ export interface StepCounts {
 
 interface Source {
   readonly process: (record: InputRecord) => void
+  readonly forward: Step
   /** Set if the source has a timestamp extractor. */
   readonly read: ReturnType<typeof reader> | undefined
 }
@@ -129,6 +130,7 @@ export class Task {
   #error: Error | null = null
   readonly #idleWaiters: (() => void)[] = []
   readonly #pendingLimits: (() => number)[] = []
+  readonly #batchEndCallbacks: (() => void)[] = []
   readonly #startCallbacks: (() => void)[] = []
 
   constructor(options: TaskOptions) {
@@ -161,6 +163,10 @@ export class Task {
       this.#pendingCalls > 0 &&
       (this.#pendingCalls >= MAX_PENDING_CALLS || this.#pendingLimits.some((limit) => this.#pendingCalls >= limit()))
     )
+  }
+
+  get hasPendingCalls(): boolean {
+    return this.#pendingCalls > 0
   }
 
   /** The topics that the sources have named. */
@@ -207,6 +213,19 @@ export class Task {
     this.#streamTimePunctuations.run(this.#streamTime)
   }
 
+  /** Like `process`, for a record that needs no deserialization. */
+  processDeserialized(record: StreamRecord): void {
+    if (this.#error !== null) throw this.#error
+    this.#advanceStreamTime(record.timestamp)
+    this.#sources.get(record.origin.topic)!.forward(record)
+    this.#streamTimePunctuations.run(this.#streamTime)
+  }
+
+  /** Writes the mini-batches to their stores. */
+  endBatch(): void {
+    for (const run of this.#batchEndCallbacks) run()
+  }
+
   /** Runs the due wall-clock punctuators. Returns the next due time, or null. */
   punctuate(): number | null {
     this.#wallClockPunctuations.run(this.#options.now())
@@ -230,6 +249,7 @@ export class Task {
       next.flush()
       await this.finishCalls()
     }
+    this.endBatch()
   }
 
   /**
@@ -319,7 +339,11 @@ export class Task {
   #addSource(node: SourceNode, topic: string, context: ProcessorContext): void {
     const step = sourceStep(node, this.#topicContextOf(topic), context, (time) => this.#advanceStreamTime(time))
     const read = node.timestampExtractor && reader(node, this.#topicContextOf(topic))
-    this.#sources.set(topic, { process: this.#withErrorHandler(node, step, originOf, this.#countsOf(node)), read })
+    this.#sources.set(topic, {
+      process: this.#withErrorHandler(node, step, originOf, this.#countsOf(node)),
+      forward: context.forward,
+      read,
+    })
   }
 
   #topicContextOf(topic: string): TopicContext {
@@ -372,6 +396,7 @@ export class Task {
       store: <S extends StateStore>(name: string) => (this.stores.get(name) ?? this.#globalStore(name)) as S,
       codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),
       onStart: (run) => void this.#startCallbacks.push(run),
+      onBatchEnd: (run) => void this.#batchEndCallbacks.push(run),
       schedule: (type, intervalMs, run) => {
         const punctuate = this.#withErrorHandler(node, run, () => PUNCTUATOR_ORIGIN, { records: 0 })
         if (type === 'STREAM_TIME') return this.#streamTimePunctuations.schedule(0, intervalMs, punctuate)
