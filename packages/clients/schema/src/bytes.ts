@@ -1,5 +1,5 @@
 /** Binary primitives for Avro and Confluent's wire format. */
-const INITIAL_CAPACITY = 64
+const INITIAL_CAPACITY = 128
 
 export class ByteWriter {
   #bytes: Buffer = Buffer.allocUnsafe(INITIAL_CAPACITY)
@@ -17,6 +17,14 @@ export class ByteWriter {
   raw(bytes: Uint8Array): void {
     const at = this.#reserve(bytes.length)
     this.#bytes.set(bytes, at)
+  }
+
+  /** Writes UTF-8 with a length prefix. */
+  text(value: string): void {
+    const length = Buffer.byteLength(value)
+    this.long(length)
+    const at = this.#reserve(length)
+    this.#bytes.write(value, at)
   }
 
   /** Writes a zigzag varint. */
@@ -90,14 +98,16 @@ export class ByteReader {
   /** Reads UTF-8. */
   text(length: number): string {
     const at = this.#take(length)
-    return this.#bytes.toString('utf8', at, at + length)
+    return this.#bytes.toString(undefined, at, at + length)
   }
 
   /** Returns a bigint if a number would lose precision. */
   long(): number | bigint {
-    // Seven bytes fit into a number, which is several times faster than a bigint.
     const begin = this.position
-    for (let small = 0, factor = 1; factor < 2 ** 49; factor *= 0x80) {
+    const first = this.byte()
+    if (first < 0x80) return (first >> 1) ^ -(first & 1)
+    // Seven bytes fit into a number, which is several times faster than a bigint.
+    for (let small = first & 0x7f, factor = 0x80; factor < 2 ** 49; factor *= 0x80) {
       const byte = this.byte()
       small += (byte & 0x7f) * factor
       if (byte < 0x80) return (small & 1) === 0 ? small / 2 : -(small + 1) / 2

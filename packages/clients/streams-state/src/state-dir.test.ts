@@ -117,3 +117,15 @@ test('a path that cannot be a directory gives a clear error', () => {
   const path = join(import.meta.filename, 'state')
   expect(() => new StateDir(path)).toThrow(`cannot use "${path}" as the state directory: `)
 })
+
+test('finds rows that were written after the previously last one', async () => {
+  const table = dir.table('counts/0')
+  const keys = ['', 'a', 'b', `${'c'.repeat(1900)}\xff\xff`, '\xffcounter', 'd', '\xff']
+  for (const [offset, key] of keys.entries()) {
+    expect(table.get(key)).toBeNull()
+    set(table, key, 'stored')
+    await dir.write([{ table, checkpoint: markAt(offset + 1) }])
+    expect(table.get(key)).not.toBeNull()
+    expect(contents(table, key, `${key}\0`)).toEqual([[key, 'stored', 5]])
+  }
+})

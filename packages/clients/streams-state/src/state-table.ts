@@ -1,5 +1,14 @@
 import { assert, retainable, SortedMap } from '@ottla/base'
-import { type Database, deleteRowsBefore, type Row, readRow, readRows, type Value, writeRow } from './stored-rows.ts'
+import {
+  type Database,
+  deleteRowsBefore,
+  lastIdBefore,
+  type Row,
+  readRow,
+  readRows,
+  type Value,
+  writeRow,
+} from './stored-rows.ts'
 
 /** The changelog position up to which a table is complete. */
 export interface Checkpoint {
@@ -25,6 +34,8 @@ export interface TableChanges {
 
 /** The estimated memory overhead of a change, excluding its key and value. */
 const CHANGE_OVERHEAD_BYTES = 200
+/** Stores keep their counters under this prefix, after all rows that are ordered by time. */
+const METADATA_PREFIX = '\xff'
 
 /** A sorted key-value table with latin1 keys. Changes are buffered in memory until `StateDir.write`. */
 export class StateTable {
@@ -41,6 +52,8 @@ export class StateTable {
   #isCleared = false
   /** The rows on disk before this key are deleted with the next write. */
   #floor = ''
+  /** No row on disk lies between this key and the metadata. null until the first read after a write. */
+  #lastStoredId: string | null = null
 
   constructor(name: string, db: Database, checkpoint: Checkpoint | null) {
     this.name = name
@@ -56,7 +69,7 @@ export class StateTable {
     assert(!this.isLoading, 'a table cannot be read while it is loaded')
     const changed = this.#changes.get(id)
     if (changed !== undefined) return changed
-    return this.#isCleared || id < this.#floor ? null : readRow(this.#db, id)
+    return this.#isCleared || id < this.#floor || this.#isPastStored(id, id) ? null : readRow(this.#db, id)
   }
 
   /** `value` null deletes the key. */
@@ -84,7 +97,9 @@ export class StateTable {
     const changed = changes.keys(from, to)
     let id = changed.next().value
     const start = from < this.#floor ? this.#floor : from
-    for (const row of this.#isCleared || start >= to ? [] : readRows(this.#db, start, to)) {
+    for (const row of this.#isCleared || start >= to || this.#isPastStored(start, to)
+      ? []
+      : readRows(this.#db, start, to)) {
       for (; id !== undefined && id < row.id; id = changed.next().value) {
         const value = changes.get(id)
         if (value) yield { id, value: value.value, timestamp: value.timestamp }
@@ -95,6 +110,12 @@ export class StateTable {
       const value = changes.get(id)
       if (value) yield { id, value: value.value, timestamp: value.timestamp }
     }
+  }
+
+  /** Windows and joins mostly read their newest segment, which needs no disk access until it has been written. */
+  #isPastStored(from: string, to: string): boolean {
+    this.#lastStoredId ??= lastIdBefore(this.#db, METADATA_PREFIX)
+    return from > this.#lastStoredId && to < METADATA_PREFIX
   }
 
   /** Returns the changes that are not written yet. */
@@ -124,6 +145,7 @@ export class StateTable {
     const later = new SortedMap<Value | null>()
     for (const [id, value] of this.#changes.entries()) if (values.get(id) !== value) later.set(id, value)
     this.#changes = later
+    this.#lastStoredId = null
     if (isCleared) this.#isCleared = false
     if (floor === this.#floor) this.#floor = ''
   }

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 export interface Database {
   get(key: Buffer): Buffer | undefined
   getRange(range: { start: Buffer; end: Buffer }): Iterable<{ readonly key: Buffer; readonly value: Buffer }>
-  getKeys(range: { end: Buffer }): Iterable<Buffer>
+  getKeys(range: { end: Buffer } | { start: Buffer; reverse: true; limit: number }): Iterable<Buffer>
   putSync(key: Buffer, value: Buffer): unknown
   removeSync(key: Buffer): unknown
   clearSync(): void
@@ -61,6 +61,14 @@ export function* readRows(db: Database, from: string, to: string): Generator<Row
     else hashedRows.push(row)
   }
   if (hashedRows.length > 0) yield* takeHashedRows()
+}
+
+/** Returns an upper bound for the ids of all rows before `limit`, which must be short enough to be stored unhashed. */
+export function lastIdBefore(db: Database, limit: string): string {
+  const [key] = db.getKeys({ start: Buffer.from(limit, 'latin1'), reverse: true, limit: 1 })
+  if (key === undefined) return ''
+  // Digests hide the order of long keys.
+  return key.length > MAX_KEY_BYTES ? limit : key.toString('latin1')
 }
 
 /** Deletes the rows before `id`, which must be short enough to be stored unhashed. */

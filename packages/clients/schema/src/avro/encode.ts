@@ -48,8 +48,10 @@ function write(type: Avro, value: unknown, out: ByteWriter, path: string): void 
       out.double(floatOf(value, 'double')!)
       break
     case 'string':
+      out.text(value as string)
+      break
     case 'bytes': {
-      const bytes = typeof value === 'string' ? Buffer.from(value) : bytesFor(type, value, path)
+      const bytes = bytesFor(type, value, path)
       out.long(bytes.length)
       out.raw(bytes)
       break
@@ -95,7 +97,7 @@ function writeMap(values: Avro, map: object, out: ByteWriter, path: string): voi
   if (entries.length > 0) out.long(entries.length)
   try {
     for (const [key, value] of entries) {
-      write({ kind: 'string', props: {} }, key, out, path)
+      out.text(key)
       write(values, value, out, `${path}.${key}`)
     }
   } catch (error) {

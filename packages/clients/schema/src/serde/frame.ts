@@ -36,6 +36,20 @@ export function prefix({ id }: Pick<Registered, 'id'>, indexes: readonly number[
   return out.finish()
 }
 
+/** The payload with its wire format prefix. */
+export function withPrefix(
+  registered: Pick<Registered, 'id'>,
+  indexes: readonly number[] | null,
+  data: Buffer,
+): Buffer {
+  if (indexes !== null) return Buffer.concat([prefix(registered, indexes), data])
+  const bytes = Buffer.allocUnsafe(1 + ID_LENGTH + data.length)
+  bytes[0] = MAGIC_ID
+  bytes.writeInt32BE(registered.id, 1)
+  bytes.set(data, 1 + ID_LENGTH)
+  return bytes
+}
+
 /** The value of the header. */
 export function header({ guid }: Registered, indexes: readonly number[] | null): Buffer {
   const out = new ByteWriter()

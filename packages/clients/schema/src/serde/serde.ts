@@ -16,7 +16,7 @@ import type { WriterVersion } from '../contract/writer-version.ts'
 import { SchemaError } from '../format.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
 import { type Framed, framed, type Headers, messageAt } from './decode.ts'
-import { frameOf, header, headerName, namedSchema, prefix, type Registered } from './frame.ts'
+import { frameOf, header, headerName, namedSchema, type Registered, withPrefix } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 import { type SchemaSource, sourceOf } from './schema-source.ts'
 
@@ -103,7 +103,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     sourceOf(
       (context.registry?.isInMemory === true ? context.registry : override) ?? context.registry ?? noRegistry(context),
     )
-  const subjectOf = ({ topic, part }: Context): string => options.subject ?? `${topic}-${part}`
+  const subjectOf = (context: Context): string => options.subject ?? defaultSubject(context)
   const idFor = (context: Context): WriterVersion | Promise<WriterVersion> => {
     const isInternalSubject = context.isInternal === true && options.subject === undefined
     return sourceFor(context).idOf(subjectOf(context), format, options.register !== false || isInternalSubject)
@@ -164,9 +164,23 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
   }
 }
 
+const MAX_CACHED_TOPICS = 1000
+const subjectsByTopic = new Map<string, Readonly<Record<Context['part'], string>>>()
+
+/** Cached, because every lookup with a newly built string would have to flatten and hash it. */
+function defaultSubject({ topic, part }: Context): string {
+  let subjects = subjectsByTopic.get(topic)
+  if (subjects === undefined) {
+    if (subjectsByTopic.size >= MAX_CACHED_TOPICS) subjectsByTopic.clear()
+    subjects = { key: `${topic}-key`, value: `${topic}-value` }
+    subjectsByTopic.set(topic, subjects)
+  }
+  return subjects[part]
+}
+
 function withId(data: Buffer, id: Registered, context: Context, options: SerdeOptions, { indexes }: Format): Buffer {
   const { isInternal, addHeader, part } = context
-  if (options.schemaIdLocation !== 'header' || isInternal === true) return Buffer.concat([prefix(id, indexes), data])
+  if (options.schemaIdLocation !== 'header' || isInternal === true) return withPrefix(id, indexes, data)
   if (addHeader === undefined)
     throw new SchemaError('INVALID_USAGE', 'records have no headers here: use `schemaIdLocation: "payload"`')
   addHeader(headerName(part), header(id, indexes))

@@ -30,7 +30,11 @@ export function avro<const S extends object | string>(
     schema: parsed,
     indexes: null,
     encode: (value) => encodeAvroRecord(parsed.type, value),
-    decode: ({ known, data }) => decodeAvroRecord(data, (known.schema as AvroSchema).type, parsed.type),
+    decode: ({ known, data }) => {
+      // Identical types need no schema resolution.
+      const writer = known.schema.text === parsed.text ? parsed : (known.schema as AvroSchema)
+      return decodeAvroRecord(data, writer.type, parsed.type)
+    },
   })
 }
 

@@ -28,11 +28,25 @@ export const TIME_LENGTH = 7
 
 /** Encodes a timestamp as an order-preserving key component. */
 export function timeId(time: number): string {
-  const shifted = Math.min(Math.max(time, -TIME_BIAS), MAX_TIME) + TIME_BIAS
+  const shifted = biased(time)
   const high = Math.floor(shifted / 2 ** 32)
   const low = shifted % 2 ** 32
   const { fromCharCode: text } = String
   return text(high >>> 16, (high >>> 8) & 255, high & 255, low >>> 24, (low >>> 16) & 255, (low >>> 8) & 255, low & 255)
+}
+
+/** Writes the bytes of `timeId`. Returns the end position. */
+export function writeTime(bytes: Buffer, at: number, time: number): number {
+  const shifted = biased(time)
+  const high = Math.floor(shifted / 2 ** 32)
+  bytes[at] = high >>> 16
+  bytes[at + 1] = high >>> 8
+  bytes[at + 2] = high
+  return bytes.writeInt32BE(shifted | 0, at + 3)
+}
+
+function biased(time: number): number {
+  return Math.min(Math.max(time, -TIME_BIAS), MAX_TIME) + TIME_BIAS
 }
 
 export function readTime(id: string, at: number): number {

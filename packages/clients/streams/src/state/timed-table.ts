@@ -10,6 +10,7 @@ import {
   type Table,
   TIME_LENGTH,
   timeId,
+  writeTime,
 } from './table.ts'
 
 export interface TimedRow extends Stored {
@@ -108,8 +109,9 @@ export class TimedTable {
     const rows: TimedRow[] = []
     const at = SEGMENT_PREFIX_LENGTH + SIZE_LENGTH + key.length
     for (let segment = this.#segmentOf(first); first <= last && segment <= this.#segmentOf(last); segment++) {
-      const prefix = this.#prefix(segment, key)
-      for (const { id, value, timestamp } of this.#table.range(prefix + timeId(first), prefix + timeId(last + 1))) {
+      const start = rowId(segment, key, first, -Infinity)
+      const end = rowId(segment, key, last + 1, -Infinity)
+      for (const { id, value, timestamp } of this.#table.range(start, end)) {
         rows.push({ key, time: readTime(id, at), extra: readTime(id, at + TIME_LENGTH), value, timestamp })
       }
     }
@@ -174,7 +176,7 @@ export class TimedTable {
   #idOf(key: string, time: number, extra: number): string {
     const last = this.#lastId
     if (last.time === time && last.extra === extra && last.key === key) return last.id
-    const id = this.#prefix(this.#segmentOf(time), key) + timeId(time) + timeId(extra)
+    const id = rowId(this.#segmentOf(time), key, time, extra)
     this.#lastId = { key, time, extra, id }
     return id
   }
@@ -186,4 +188,19 @@ export class TimedTable {
   #prefix(segment: number, key: string): string {
     return timeId(segment) + BY_KEY + sizedId(key)
   }
+}
+
+const scratch = Buffer.alloc(256)
+
+/** Assembled as bytes, because V8 keeps a concatenated string as a tree, which is slow to hash and to compare. */
+function rowId(segment: number, key: string, time: number, extra: number): string {
+  const length = SEGMENT_PREFIX_LENGTH + SIZE_LENGTH + key.length + 2 * TIME_LENGTH
+  const bytes = length <= scratch.length ? scratch : Buffer.allocUnsafe(length)
+  let at = writeTime(bytes, 0, segment)
+  bytes[at++] = BY_KEY.charCodeAt(0)
+  at = bytes.writeInt32BE(key.length, at)
+  for (let index = 0; index < key.length; index++) bytes[at++] = key.charCodeAt(index)
+  at = writeTime(bytes, at, time)
+  writeTime(bytes, at, extra)
+  return bytes.toString('latin1', 0, length)
 }
