@@ -8,7 +8,7 @@ import { globSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs, promisify } from 'node:util'
-import { Kafka, type ProducerRecord } from '@ottla/client'
+import { Kafka } from '@ottla/client'
 import { avro } from '@ottla/schema/serdes'
 import { jars, nodeBinary } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
@@ -18,6 +18,7 @@ import { inTurn } from './in-turn.ts'
 import { type Row, rowText, writeSection } from './report.ts'
 import { ottlaCommand, type ServerKind } from './servers.ts'
 import { EVENT } from './streams/event.ts'
+import { fill, mixed } from './streams/fill.ts'
 
 const { values: options } = parseArgs({
   options: {
@@ -66,20 +67,6 @@ const restore: Program = {
   goal: 0.5,
   name: 'restore',
   records: STATE,
-}
-
-async function fill(kafka: Kafka, topic: string, count: number, make: (n: number) => ProducerRecord): Promise<void> {
-  await kafka.admin().topics.create([{ name: topic, partitions: 1 }])
-  await using producer = kafka.producer()
-  for (let from = 0; from < count; from += 10_000) {
-    const records = Array.from({ length: Math.min(10_000, count - from) }, (_, n) => make(from + n))
-    await producer.sendBatch(topic, records)
-  }
-}
-
-/** A number that looks random. No two numbers below 2^32 get the same one. */
-function mixed(n: number): number {
-  return Math.imul(n ^ (n >>> 7), 0x9e3779b1) >>> 0
 }
 
 async function fillTopics(kafka: Kafka, registry: string, programs: readonly Program[]): Promise<void> {
