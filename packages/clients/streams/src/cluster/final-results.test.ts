@@ -67,20 +67,20 @@ test.each(['a restart', 'a standby replica'])(
       void streams.run()
       return streams
     }
-    const patience = { timeout: 30_000 }
+    const waitOptions = { timeout: 30_000 }
     const producer = kafka.producer()
     const click = (timestamp: number) => producer.send(clicks, { key: 'a', value: 'x', timestamp })
     await using first = start()
     await Promise.all([5, 15, 16].map(click))
-    await vi.waitFor(() => expect(found).toEqual(['a@0: 1']), patience)
+    await vi.waitFor(() => expect(found).toEqual(['a@0: 1']), waitOptions)
     await using copy = how === 'a restart' ? null : start()
     const untilCopied = (records: number) =>
-      vi.waitFor(() => expect(copy?.metrics().restoredRecords ?? records).toBe(records), patience)
+      vi.waitFor(() => expect(copy?.metrics().restoredRecords ?? records).toBe(records), waitOptions)
     await untilCopied(3)
     const changelog = { topic: 'app-counts-changelog', partition: 0 }
     await vi.waitFor(
       async () => expect(await kafka.admin().offsets.list([changelog], 'end')).toMatchObject([{ offset: 3 }]),
-      patience,
+      waitOptions,
     )
 
     // The application has read a click after a weekend. It crashes when its changelog record is stored, but not the
@@ -92,7 +92,7 @@ test.each(['a restart', 'a standby replica'])(
     await click(WEEKEND_MS)
     await using _ = copy ?? start()
     await click(WEEKEND_MS + 10)
-    await vi.waitFor(() => expect(found.at(-1)).toMatch(`a@${WEEKEND_MS}`), patience)
+    await vi.waitFor(() => expect(found.at(-1)).toMatch(`a@${WEEKEND_MS}`), waitOptions)
     expect(found.slice(0, -1)).toEqual(['a@0: 1', 'a@10: 2'])
   },
   60_000,
@@ -118,19 +118,19 @@ test('with at_least_once, suppress keeps a final result until the output topic h
     // Each round commits, so the commit begins before the broker has answered for the result.
     return new KafkaStreams(builder.build(), { kafka, applicationId: 'app', commitIntervalMs: 0 })
   }
-  const patience = { timeout: 30_000 }
+  const waitOptions = { timeout: 30_000 }
   const click = (timestamp: number) => kafka.producer().send(clicks, { key: 'a', value: 'x', timestamp })
   await using first = start('full')
   const ended = first.run().catch(String)
   await click(5)
   const committed = () => kafka.admin().groups.committed('app')
-  await vi.waitFor(async () => expect(await committed()).toMatchObject([{ offset: 1 }]), patience)
+  await vi.waitFor(async () => expect(await committed()).toMatchObject([{ offset: 1 }]), waitOptions)
   await click(15)
   expect(await ended).toContain('MESSAGE_TOO_LARGE')
 
   await using second = start('totals')
   void second.run()
   await click(25)
-  await vi.waitFor(() => expect(found).toContain('totals: a@10'), patience)
+  await vi.waitFor(() => expect(found).toContain('totals: a@10'), waitOptions)
   expect(found).toEqual(['full: a@0', 'totals: a@0', 'totals: a@10'])
 }, 60_000)

@@ -36,9 +36,9 @@ test('an application continues if the group removes it during a commit', async (
     sessionTimeoutMs: 1500,
   })
   const running = streams.run()
-  const patience = { timeout: 30_000 }
+  const waitOptions = { timeout: 30_000 }
   await kafka.producer().send('numbers', { key: 'a', value: '1' })
-  await vi.waitFor(() => expect(calls).toBeGreaterThan(0), patience)
+  await vi.waitFor(() => expect(calls).toBeGreaterThan(0), waitOptions)
   const [group] = await kafka.admin().groups.describe('app')
   const members = [{ memberId: group!.members[0]!.memberId, groupInstanceId: null, reason: null, unknownTags: null }]
   const leave = LeaveGroupRequestType.create({ groupId: 'app', members })
@@ -46,6 +46,6 @@ test('an application continues if the group removes it during a commit', async (
   const countedAgain = vi.waitFor(() => {
     expect(calls).toBeGreaterThan(1)
     expect(streams.store('counts').get('a')).toBe(1)
-  }, patience)
+  }, waitOptions)
   await Promise.race([running, countedAgain])
 }, 60_000)

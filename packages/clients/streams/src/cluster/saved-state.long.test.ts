@@ -10,7 +10,7 @@ import { expect, test, vi } from 'vitest'
 
 const serdes = { key: string(), value: json<number>() }
 const changelog = 'adder-sums-changelog'
-const patience = { timeout: 30_000 }
+const waitOptions = { timeout: 30_000 }
 
 /** Loads the application. It begins with `start`. */
 function load(broker: string, stateDir: string, protocol: string) {
@@ -34,7 +34,7 @@ function load(broker: string, stateDir: string, protocol: string) {
   return { start, kill, output: () => output, [Symbol.asyncDispose]: kill }
 }
 
-// The default session timeout is longer than `patience`, so the new process must remove the dead member itself.
+// The default session timeout is longer than `waitOptions`, so the new process must remove the dead member itself.
 test.each(['classic', 'streams'])(
   '%s: after a kill, sums are exact, and only missing changes are read',
   async (protocol) => {
@@ -62,16 +62,16 @@ test.each(['classic', 'streams'])(
     await send(1000)
     const saved = new StateDir(join(stateDir, 'adder'))
     const offset = () => saved.table('sums/0').checkpoint?.offset ?? 0
-    await vi.waitFor(() => expect(offset()).toBeGreaterThanOrEqual(1000), patience)
+    await vi.waitFor(() => expect(offset()).toBeGreaterThanOrEqual(1000), waitOptions)
     await send(5000)
-    await vi.waitFor(() => expect(totals.length).toBeGreaterThan(1000), patience)
+    await vi.waitFor(() => expect(totals.length).toBeGreaterThan(1000), waitOptions)
     await first.kill()
     const from = offset()
     const [end] = await kafka.admin().offsets.list(changelog, 'end', { isolation: 'uncommitted' })
 
     second.start()
     await send(1)
-    await vi.waitFor(() => expect(totals.length).toBeGreaterThanOrEqual(6001), patience)
+    await vi.waitFor(() => expect(totals.length).toBeGreaterThanOrEqual(6001), waitOptions)
     expect(totals).toEqual(Array.from({ length: 6001 }, (_, n) => n + 1))
     let missing = 0
     const count = (records: readonly unknown[]): Promise<null> => {
@@ -80,7 +80,7 @@ test.each(['classic', 'streams'])(
     }
     await readRanges(kafka, [{ topic: changelog, partition: 0, from, to: end!.offset }], count, options)
     expect(missing).toBeLessThanOrEqual(5000)
-    await vi.waitFor(() => expect(second.output()).toBe(`${missing}\n`), patience)
+    await vi.waitFor(() => expect(second.output()).toBe(`${missing}\n`), waitOptions)
 
     await second.kill()
     await reader.close()

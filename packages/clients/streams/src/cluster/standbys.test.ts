@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
 
 const numbers = topic('numbers', { key: string(), value: json<number>() })
-const patience = { timeout: 30_000 }
+const waitOptions = { timeout: 30_000 }
 
 function start(kafka: Kafka, type: string) {
   const builder = new StreamsBuilder()
@@ -46,7 +46,7 @@ test.each(['classic', 'streams'])(
     await vi.waitFor(async () => {
       const [group] = await kafka.admin().groups.describe('app')
       expect(group).toMatchObject({ type, state: 'Stable', members: [{ assignment: [{}] }, { assignment: [{}] }] })
-    }, patience)
+    }, waitOptions)
     const send = (count: number) =>
       kafka.producer().sendBatch(
         numbers,
@@ -60,7 +60,7 @@ test.each(['classic', 'streams'])(
       // The cache combines the changes. The replicas are complete when they have read the last one of each key.
       const [last, all] = await readChangelog(kafka)
       expect([last, restored()[0]! + restored()[1]!]).toEqual([10, all])
-    }, patience)
+    }, waitOptions)
     const [, before] = restored()
     expect(before).toBeGreaterThan(0)
 
@@ -69,7 +69,7 @@ test.each(['classic', 'streams'])(
     const counts = other.streams.store<string, number>('counts')
     await vi.waitFor(() => {
       expect(Array.from(counts.all(), ({ value }) => value)).toEqual(Array.from({ length: 10 }, () => 101))
-    }, patience)
+    }, waitOptions)
     expect(restored()[1]).toBe(before)
   },
   60_000,

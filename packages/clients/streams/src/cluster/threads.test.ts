@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
 import create from './threads.test-support.ts'
 
-const patience = { timeout: 60_000 }
+const waitOptions = { timeout: 60_000 }
 
 test('two threads share the tasks, queries and metrics cover both, and an error in one stops both', async () => {
   await using server = await startKafka({ topics: [{ name: 'words', partitions: 2 }] })
@@ -22,7 +22,7 @@ test('two threads share the tasks, queries and metrics cover both, and an error 
   const members = async () => (await kafka.admin().groups.describe('app'))[0]!.members
   await vi.waitFor(
     async () => expect(await members()).toMatchObject([{ assignment: [{}] }, { assignment: [{}] }]),
-    patience,
+    waitOptions,
   )
 
   // These two keys have different partitions.
@@ -30,7 +30,7 @@ test('two threads share the tasks, queries and metrics cover both, and an error 
   const send = (key: string, value: string) => kafka.producer().send('words', { key, value })
   for (const key of keys) for (const value of ['no JSON', '"word"']) await send(key, value)
   const threads = () => Promise.all(keys.map((key) => streams.query<string, number>('threads', key)))
-  await vi.waitFor(async () => expect(await threads()).not.toContain(null), patience)
+  await vi.waitFor(async () => expect(await threads()).not.toContain(null), waitOptions)
   const [own, other] = (await threads())[0] === threadId ? keys : keys.toReversed()
   expect(await streams.query('threads', own)).toBe(threadId)
   expect(await streams.query('threads', other)).not.toBe(threadId)

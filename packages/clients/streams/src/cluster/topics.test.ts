@@ -5,7 +5,7 @@ import { KafkaStreams, StreamsBuilder } from '../index.ts'
 import type { TopologyReport } from './reports.ts'
 
 const text = { key: string(), value: string() }
-const patience = { timeout: 40_000 }
+const waitOptions = { timeout: 40_000 }
 
 test('reads topics by a pattern, chooses topics and partitions, and reports its steps', async () => {
   await using server = await startKafka({ topics: ['shop-eu', 'my-shop-eu'] })
@@ -27,7 +27,7 @@ test('reads topics by a pattern, chooses topics and partitions, and reports its 
     { key: 'b', value: 'pen' },
     { key: 'a', value: 'book' },
   ])
-  await vi.waitFor(() => expect(lines).toEqual(['[order]: a, book']), patience)
+  await vi.waitFor(() => expect(lines).toEqual(['[order]: a, book']), waitOptions)
   expect((await kafka.engine.topics(['app-spread-repartition']))[0]!.partitions).toHaveLength(2)
 
   const reports = kafka.consumer({ topics: [topic('app-topology-reports', text)], autoOffsetReset: 'latest' })
@@ -43,7 +43,7 @@ test('reads topics by a pattern, chooses topics and partitions, and reports its 
   }
 
   await producer.send('shop-us', { key: 'a', value: 'lamp' })
-  await vi.waitFor(() => expect(lines).toEqual(['[order]: a, book', '[order]: a, lamp']), patience)
+  await vi.waitFor(() => expect(lines).toEqual(['[order]: a, book', '[order]: a, lamp']), waitOptions)
   await streams.close()
   await running
   expect((await kafka.admin().offsets.list('copies-a', 'end')).map(({ offset }) => offset)).toEqual([2, 0, 2])
@@ -63,5 +63,5 @@ test('begins where the source says, if there is no committed offset', async () =
   await expect(strict.run()).rejects.toThrow('partition 0 of "events" has no committed offset')
   await using recent = start('recent', { byDurationMs: 3_600_000 })
   void recent.run()
-  await vi.waitFor(() => expect(values).toEqual(['new']), patience)
+  await vi.waitFor(() => expect(values).toEqual(['new']), waitOptions)
 })

@@ -59,12 +59,12 @@ test('each process serves queries about all keys', async () => {
     orders,
     regions.map((key) => ({ key, value: 1, timestamp: 5 })),
   )
-  const patience = { timeout: 30_000 }
+  const waitOptions = { timeout: 30_000 }
   await vi.waitFor(() => {
     expect([...one.keys(), ...other.keys()].sort()).toEqual([...regions].sort())
     expect(one.keys()).not.toEqual([])
     expect(other.keys()).not.toEqual([])
-  }, patience)
+  }, waitOptions)
 
   for (const region of regions) {
     expect(await one.streams.query('counts', region)).toBe(1)
@@ -97,7 +97,7 @@ test('each process serves queries about all keys', async () => {
   ]
   const session = { window: { start: 2030, end: 2030 }, value: 1 }
   for (const key of regions) {
-    await vi.waitFor(async () => expect(await one.streams.queryWindows('windows', key)).toEqual(windows), patience)
+    await vi.waitFor(async () => expect(await one.streams.queryWindows('windows', key)).toEqual(windows), waitOptions)
     expect(await other.streams.queryWindows('windows', key, { fromMs: 2000, toMs: 2029 })).toEqual([windows[1]])
     const answer = await other.get(`/stores/sessions/keys/${encodeURIComponent(key)}`)
     expect(answer.body).toEqual([{ key, ...session, timestamp: 2030 }])

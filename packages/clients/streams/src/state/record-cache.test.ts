@@ -9,7 +9,7 @@ import type { KeyValueStore } from './key-value-store.ts'
 const text = { key: string(), value: string() }
 const [words, more] = [topic('words', text), topic('more', text)]
 const counts = topic('counts', { key: string(), value: json<number>() })
-const patience = { timeout: 30_000 }
+const waitOptions = { timeout: 30_000 }
 
 /** The driver commits only in `commit`. */
 function drive<V>(build: (builder: StreamsBuilder) => KStream<string, V>, options: TopologyTestDriverOptions = {}) {
@@ -141,7 +141,7 @@ test.each(['at_least_once', 'exactly_once_v2'])(
   '%s: queries see the cache, and `close` flushes it',
   async (processingGuarantee) => {
     await using app = await start({ processingGuarantee, commitIntervalMs: 3_600_000 })
-    await vi.waitFor(async () => expect(await app.streams.query('counts', 'a')).toBe(100), patience)
+    await vi.waitFor(async () => expect(await app.streams.query('counts', 'a')).toBe(100), waitOptions)
     expect(await app.kafka.admin().offsets.list('app-counts-changelog', 'end')).toMatchObject([{ offset: 0 }])
     await app.streams.close()
     expect(await app.first()).toBe(100)
