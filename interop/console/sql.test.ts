@@ -104,3 +104,21 @@ select region, count(*) as orders, sum(total) as total from orders group by regi
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
   await expect.poll(topics, WAIT).not.toContain('sales')
 })
+
+test('the record list decodes the keys of a windowed table', async () => {
+  await page.setViewportSize({ width: 1440, height: 1000 })
+  await page.goto('/sql')
+  await run(`create stream visits (page string key, n int) with (kafka_topic = 'visits', partitions = 1, format = 'avro');
+insert into visits (rowtime, page, n) values (979560000000, 'pricing', 1);
+insert into visits (rowtime, page, n) values (979560060000, 'pricing', 1);
+create table sessions as select page, count(*) as n from visits window session (5 minutes) group by page;
+select page, n from sessions emit changes`)
+  await row('pricing 2')
+  await page.goto('/topics/SESSIONS')
+  await page.getByRole('link', { name: 'Sessions', exact: true }).click()
+  await row(/pricing \d+ Jan 2001 \S+ \d+ Jan 2001/)
+  await check('session-keys')
+  await page.locator('.records a.name').first().click()
+  await page.getByText(/^Session from \d+ Jan 2001/).waitFor()
+  await check('session-record')
+})

@@ -1,4 +1,4 @@
-import { stringifyJson } from '@ottla/base'
+import { KEY_WINDOW_BYTES, readKeyWindow, readLong, stringifyJson } from '@ottla/base'
 import { type Encoded, json, type Serde, type SerdeContext } from '@ottla/client'
 import { type Awaitable, after } from './dsl/stream-steps.ts'
 import { SchemaNotCachedError, StreamsError } from './errors.ts'
@@ -29,9 +29,7 @@ export function long(): Serde<number> {
   }
 }
 
-export function readLong(bytes: Buffer, at: number): number {
-  return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
-}
+export { readLong }
 
 export function writeLong(bytes: Buffer, at: number, value: number): void {
   // Several times faster than converting to a bigint.
@@ -72,10 +70,9 @@ export class WindowedSerde<K> implements Serde<Windowed<K>> {
   }
 
   deserialize(bytes: Buffer, context: SerdeContext): Awaitable<Windowed<K>> {
-    const split = bytes.length - 8
-    const start = readLong(bytes, split)
+    const { start } = readKeyWindow(bytes, 'time')
     const window = { start, end: Math.min(start + this.#sizeMs, Number.MAX_SAFE_INTEGER) }
-    return after(this.inner.deserialize(bytes.subarray(0, split), context), (key) => ({ key, window }))
+    return after(this.inner.deserialize(this.innerBytes(bytes), context), (key) => ({ key, window }))
   }
 
   prepare(context: SerdeContext): Promise<void> | undefined {
@@ -88,7 +85,7 @@ export class WindowedSerde<K> implements Serde<Windowed<K>> {
 
   /** The bytes of the key without its window. They choose the partition. */
   innerBytes(bytes: Buffer): Buffer {
-    return bytes.subarray(0, bytes.length - 8)
+    return bytes.subarray(0, bytes.length - KEY_WINDOW_BYTES.time)
   }
 }
 
@@ -113,9 +110,9 @@ export class SessionWindowedSerde<K> implements Serde<Windowed<K>> {
   }
 
   deserialize(bytes: Buffer, context: SerdeContext): Awaitable<Windowed<K>> {
-    const split = bytes.length - 16
-    const window = { end: readLong(bytes, split), start: readLong(bytes, split + 8) }
-    return after(this.inner.deserialize(bytes.subarray(0, split), context), (key) => ({ key, window }))
+    const { start, end } = readKeyWindow(bytes, 'session')
+    const window = { start, end: end! }
+    return after(this.inner.deserialize(this.innerBytes(bytes), context), (key) => ({ key, window }))
   }
 
   prepare(context: SerdeContext): Promise<void> | undefined {
@@ -128,7 +125,7 @@ export class SessionWindowedSerde<K> implements Serde<Windowed<K>> {
 
   /** The bytes of the key without its session. They choose the partition. */
   innerBytes(bytes: Buffer): Buffer {
-    return bytes.subarray(0, bytes.length - 16)
+    return bytes.subarray(0, bytes.length - KEY_WINDOW_BYTES.session)
   }
 }
 

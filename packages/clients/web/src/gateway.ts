@@ -37,7 +37,7 @@ export class Gateway {
 
   /** `K` and `V` are the types of keys and values. The gateway checks them only if the topic has schemas. */
   topic<K = string, V = unknown>(name: string, options: TopicOptions = {}): WebTopic<K, V> {
-    checkOptions('`topic`', options, { keyFormat: ['string'], valueFormat: ['string'] })
+    checkOptions('`topic`', options, { keyFormat: ['string'], keyWindow: ['string'], valueFormat: ['string'] })
     return new WebTopic(this.#connection, name, options)
   }
 

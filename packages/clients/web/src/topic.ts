@@ -14,6 +14,8 @@ export type Format = 'auto' | 'string' | 'json' | 'binary'
 export interface TopicOptions {
   /** Default `auto`. */
   readonly keyFormat?: Format
+  /** Splits the windowed keys of SQL and Streams into `key` and `window`. Only for reading. */
+  readonly keyWindow?: 'time' | 'session'
   /** Default `auto`. */
   readonly valueFormat?: Format
 }
@@ -28,6 +30,8 @@ export interface WebRecord<K, V> {
   /** In ms since the epoch. */
   readonly timestamp: number
   readonly key: K | null
+  /** With `keyWindow`, in ms since the epoch. Only a session stores its end. */
+  readonly window?: { readonly start: number; readonly end: number | null }
   /** null deletes the key from a compacted topic. */
   readonly value: V | null
   /** Several headers with the same name are an array. */

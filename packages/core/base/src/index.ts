@@ -151,5 +151,15 @@ export {
   zigzagEncode,
 } from './varint.ts'
 export { type WebAddress, webAddress } from './web-address.ts'
+export {
+  formatKeyWindow,
+  KEY_WINDOW_BYTES,
+  KEY_WINDOW_TYPES,
+  type KeyWindow,
+  type KeyWindowType,
+  readKeyWindow,
+  readLong,
+  splitWindowedKey,
+} from './windowed-key.ts'
 export { WindowedRate } from './windowed-rate.ts'
 export { WorkBudget } from './work-budget.ts'

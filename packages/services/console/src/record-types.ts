@@ -4,6 +4,13 @@ import type { Int64 } from './api-types.ts'
 /** `open` means that the transaction of the record, or an earlier one in its partition, has not ended. */
 export type TransactionState = 'committed' | 'aborted' | 'open'
 
+/** The window of a key, in ms since 1970. */
+export interface RecordWindow {
+  readonly start: number
+  /** Only a session stores its end. */
+  readonly end: number | null
+}
+
 export interface RecordRow {
   readonly partition: number
   readonly offset: Int64
@@ -11,6 +18,8 @@ export interface RecordRow {
   readonly time: number | null
   /** The beginning of the key. Bytes that are not text look like `0x00ff`. null if there is no key. */
   readonly key: string | null
+  /** Only with `keyWindow`. null if the key is masked or has no such window, in which case `key` is the whole key. */
+  readonly window?: RecordWindow | null
   /** The beginning of the value. null for a tombstone. */
   readonly value: string | null
   /** The size of the value, in bytes. */
@@ -92,6 +101,8 @@ export interface WholeRecord {
   readonly offset: Int64
   readonly time: number | null
   readonly key: Payload | null
+  /** As in `RecordRow`. */
+  readonly window?: RecordWindow | null
   readonly value: Payload | null
   readonly headers: readonly { readonly name: string; readonly value: Payload | null }[]
   readonly readers: readonly RecordReader[]

@@ -1,21 +1,27 @@
 /** Format strings for records, as in rpk and kcat: `%t`, `%k`, `%v{hex}`, `%d{strftime[%F %T]}`. */
+import { formatKeyWindow } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import type { WindowedRecord } from './key-windows.ts'
 
 export const FORMAT_HELP = `
 Formats:
   %t topic   %p partition   %o offset   %e leader epoch   %d timestamp in ms   %d{iso}   %d{strftime[%F %T]}
   %k key     %v value       %h{%k=%v } headers            %H number of headers
   %K %V %T   length of key, value, topic                  %K{big32} as 4 bytes, also big16, big64, little32 ...
+  %w window, with --key-window                            %w{start} %w{end} in ms; only sessions have an end
   %k{hex}    also {base64}; after any bytes               %% \\n \\t \\r \\\\ \\x00`
 
-export type RecordFormat = (record: ConsumerRecord) => Buffer
+export type RecordFormat = (record: WindowedRecord) => Buffer
 
 type Segment = (record: ConsumerRecord) => Buffer | string
 
 /** Throws CliError for a format that is not valid. */
-export function recordFormat(format: string): RecordFormat {
-  const segments = parse(format, VERBS)
+export function recordFormat(
+  format: string,
+  { hasWindows = false }: { readonly hasWindows?: boolean } = {},
+): RecordFormat {
+  const segments = parse<WindowedRecord>(format, hasWindows ? { ...VERBS, w: windowFormatter } : VERBS)
   return (record) => Buffer.concat(segments.map((segment) => asBytes(segment(record))))
 }
 
@@ -133,6 +139,12 @@ function bytesFormatter<T>(modifier: string, get: (subject: T) => Buffer | null)
   if (modifier === '') return (subject) => get(subject) ?? ''
   if (modifier !== 'hex' && modifier !== 'base64') throw invalidModifier(modifier, 'hex, base64')
   return (subject) => get(subject)?.toString(modifier) ?? ''
+}
+
+function windowFormatter(modifier: string): (record: WindowedRecord) => string {
+  if (modifier === '') return ({ window }) => (window === undefined ? '' : formatKeyWindow(window))
+  if (modifier !== 'start' && modifier !== 'end') throw invalidModifier(modifier, 'start, end')
+  return ({ window }) => String(window?.[modifier] ?? '')
 }
 
 function numberFormatter<T>(modifier: string, get: (subject: T) => number): (subject: T) => Buffer | string {

@@ -1,8 +1,9 @@
 /** Records as lines of JSON. `ottla consume --json` writes them, and `ottla produce --json` reads them. */
 import { isUtf8 } from 'node:buffer'
-import { parseJson, stringifyJson } from '@ottla/base'
-import type { ConsumerRecord, ProducerRecord } from '@ottla/client'
+import { type KeyWindow, parseJson, stringifyJson } from '@ottla/base'
+import type { ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import type { WindowedRecord } from './key-windows.ts'
 import { headersOf } from './record-format.ts'
 
 /** A string, or `{"base64": "..."}` for bytes that are not UTF-8. */
@@ -14,14 +15,24 @@ interface JsonRecord {
   readonly offset: number
   readonly timestamp: number
   readonly key: JsonBytes
+  readonly window?: KeyWindow | undefined
   readonly value: JsonBytes
   readonly headers: readonly { readonly key: string; readonly value: JsonBytes }[]
 }
 
-export function recordToJson(record: ConsumerRecord): string {
-  const { topic, partition, offset, timestamp, key, value } = record
+export function recordToJson(record: WindowedRecord): string {
+  const { topic, partition, offset, timestamp, key, window, value } = record
   const headers = headersOf(record).map((header) => ({ key: header.key, value: toJson(header.value) }))
-  const json: JsonRecord = { topic, partition, offset, timestamp, key: toJson(key), value: toJson(value), headers }
+  const json: JsonRecord = {
+    topic,
+    partition,
+    offset,
+    timestamp,
+    key: toJson(key),
+    window,
+    value: toJson(value),
+    headers,
+  }
   return `${JSON.stringify(json)}\n`
 }
 
@@ -40,6 +51,11 @@ export function recordFromJson(line: string): ProducerRecord {
   }
   if (typeof json !== 'object' || json === null || !('value' in json)) {
     throw new CliError('each line needs a value, for example {"key":"a","value":"hello"}', { exitCode: 2 })
+  }
+  if (json.window !== undefined) {
+    throw new CliError('a line has a `window`. To copy windowed keys, consume them without --key-window', {
+      exitCode: 2,
+    })
   }
   return {
     key: fromJson(json.key ?? null),

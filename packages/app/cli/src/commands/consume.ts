@@ -1,10 +1,12 @@
 /** `ottla consume`: prints records. */
+import { KEY_WINDOW_TYPES, type KeyWindowType } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { keyWindowSplitter } from '../client/key-windows.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
 import { readAsGroup, writeOut } from '../client/read-range.ts'
 import { FORMAT_HELP, recordFormat } from '../client/record-format.ts'
@@ -21,6 +23,7 @@ interface ConsumeOptions extends ClusterOptions {
   readonly group?: string
   readonly format?: string
   readonly json?: boolean
+  readonly keyWindow?: KeyWindowType
   readonly grep?: string
   readonly uncommitted?: boolean
   readonly registry?: string
@@ -35,6 +38,9 @@ export function consume(command: Command): void {
     .option('-g, --group <group>', 'read as a member of this group, which stores its position')
     .option('-f, --format <format>', 'how to print a record (default: %v\\n)')
     .option('-J, --json', 'a line of JSON for each record; `ottla produce --json` reads it')
+    .addOption(
+      new Option('--key-window <type>', 'decode the windowed keys of SQL and Streams').choices(KEY_WINDOW_TYPES),
+    )
     .option('--grep <pattern>', 'only records whose key or value matches this regular expression')
     .option('--registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
     .option('--uncommitted', 'also records of open and aborted transactions')
@@ -47,7 +53,8 @@ export function consume(command: Command): void {
 Examples:
   ottla consume orders                                    all records, then new ones as they come
   ottla consume orders -o -10 -e                          the last ten of each partition
-  ottla consume orders -o @-1h -f '%d{iso} %k: %v\\n'      the last hour`,
+  ottla consume orders -o @-1h -f '%d{iso} %k: %v\\n'      the last hour
+  ottla consume HOURLY --key-window time                  the key, window and value of a windowed table`,
     )
     .action(run)
 }
@@ -60,6 +67,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   // Custom formats receive the raw bytes, unless a registry is specified.
   const isHumanReadable = options.format === undefined && options.json !== true
   const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options) : null
+  const splitWindow = options.keyWindow === undefined ? null : keyWindowSplitter(options.keyWindow)
   let remaining = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
   if (!(remaining > 0)) throw new CliError(`--count ${options.count}: write a positive number`, { exitCode: 2 })
   const selection = topics.flatMap((topic): (string | TopicPartition)[] =>
@@ -71,7 +79,8 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const interrupted = new AbortController()
   void stop.requested.then(() => interrupted.abort())
   await withKafka(options, async (kafka) => {
-    const printBatch = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+    const printBatch = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+      const records = splitWindow === null ? batch : batch.map(splitWindow)
       const readable =
         schemas === null ? records : await mapSequentially(records, async (one) => await schemas.readable(one))
       const selected = readable.filter(matches).slice(0, remaining)
@@ -111,9 +120,10 @@ function offsetResetPolicy({ offset, partition }: ConsumeOptions): 'earliest' | 
   return offset === 'start' ? 'earliest' : 'latest'
 }
 
-function printerOf({ json, format }: ConsumeOptions): (record: ConsumerRecord) => Buffer {
+function printerOf({ json, format, keyWindow }: ConsumeOptions): (record: ConsumerRecord) => Buffer {
   if (json === true) return (record) => Buffer.from(recordToJson(record))
-  return recordFormat(format ?? '%v\\n')
+  const hasWindows = keyWindow !== undefined
+  return recordFormat(format ?? (hasWindows ? '%k\\t%w\\t%v\\n' : '%v\\n'), { hasWindows })
 }
 
 function matcherOf(pattern: string | undefined): (record: ConsumerRecord) => boolean {

@@ -1,6 +1,6 @@
 /** Converts a source's records to rows. */
 
-import { type Awaitable, after, recover } from '@ottla/base'
+import { type Awaitable, after, readKeyWindow, recover } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
 import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
@@ -11,7 +11,6 @@ import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject, objectOf, type Row, type Window } from '../plan/row.ts'
 import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
-import { BIGINT } from '../types/type.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobuf, unwrapperFor } from './protobuf.ts'
 import { windowSuffixBytes } from './writer.ts'
@@ -101,8 +100,8 @@ function readKeyColumns(
 }
 
 function readWindow(bytes: Buffer, { window }: Source): Window {
-  const timeAt = (back: number): number => Number(fromKafka(bytes.subarray(-back).subarray(0, 8), BIGINT))
-  return { start: timeAt(8), end: window!.type === 'session' ? timeAt(16) : timeAt(8) + window!.sizeMs }
+  const { start, end } = readKeyWindow(bytes, window!.type === 'session' ? 'session' : 'time')
+  return { start, end: end ?? start + window!.sizeMs }
 }
 
 function readColumns(

@@ -6,6 +6,7 @@ import { compileFilter } from '../filter/filter.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-types.ts'
 import { csvLines } from '../records/csv.ts'
+import { KEY_WINDOW, keyWindowOf } from '../records/key-window.ts'
 import { UnreadableError } from '../records/leaders.ts'
 import { tail } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
@@ -29,6 +30,7 @@ const SEARCH = {
     '`committed` returns only the records that a consumer with read_committed gets: no aborted ones, and none from the first open transaction of a partition on. Default `uncommitted`',
   limit: `The maximum number of records. Default ${DEFAULT_LIMIT}`,
   after: 'The field `next` of an earlier response: the search continues there',
+  ...KEY_WINDOW,
   ...UNMASK,
 }
 
@@ -56,14 +58,16 @@ export const recordRoutes: readonly Route[] = [
     responseType: 'RecordRow',
     isStream: true,
     run: (call) =>
-      call.query.get('format') === 'csv' ? csvLines(wholeRecords(call), columnNames(call)) : wholeRecords(call),
+      call.query.get('format') === 'csv'
+        ? csvLines(wholeRecords(call), columnNames(call), { hasWindows: call.query.has('keyWindow') })
+        : wholeRecords(call),
   },
   {
     method: 'GET',
     path: '/api/topics/{topic}/records/{partition}/{offset}',
     operationId: 'getRecord',
     summary: 'One record, and which groups are past it',
-    query: { whole: '1 returns all bytes of large values', ...UNMASK },
+    query: { whole: '1 returns all bytes of large values', ...KEY_WINDOW, ...UNMASK },
     responseType: 'WholeRecord',
     run: async (call): Promise<WholeRecord> => {
       const { path, query } = call
@@ -123,11 +127,12 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   const isBackwards = start === 'newest'
   const isCommitted = wantsCommitted(call)
   const masking = isInternalUse ? { isUnmasked: true } : await maskingOf(call)
+  const keyWindow = keyWindowOf(call)
   const admin = kafka.admin()
   const options: ScanOptions = {
     engine: kafka.engine,
     leaders,
-    search: (job: SearchJob) => thread.run({ ...job, ...masking }),
+    search: (job: SearchJob) => thread.run({ ...job, ...masking, keyWindow }),
     startOf: async (one: number) =>
       (await admin.offsets.list({ topic, partition: one }, 'start', { signal }))[0]!.offset,
     topic,

@@ -1,14 +1,31 @@
+import { formatKeyWindow } from '@ottla/base'
 import type { RecordRow } from '../record-types.ts'
 
 /** Formats records as CSV. `columns` names their `fields`. */
-export async function* csvLines(records: AsyncIterable<RecordRow>, columns: readonly string[]): AsyncGenerator<string> {
+export async function* csvLines(
+  records: AsyncIterable<RecordRow>,
+  columns: readonly string[],
+  { hasWindows = false }: { readonly hasWindows?: boolean } = {},
+): AsyncGenerator<string> {
+  const keyNames = hasWindows ? ['key', 'window'] : ['key']
   // The header is delayed until the first record, so that an invalid search still gets an error status.
-  let head = lineOf(['partition', 'offset', 'time', 'key', ...columns, 'value', 'headers', 'problem', 'transaction'])
+  let head = lineOf([
+    'partition',
+    'offset',
+    'time',
+    ...keyNames,
+    ...columns,
+    'value',
+    'headers',
+    'problem',
+    'transaction',
+  ])
   for await (const {
     partition,
     offset,
     time,
     key,
+    window = null,
     fields = columns.map(() => null),
     value,
     allHeaders = [],
@@ -17,7 +34,8 @@ export async function* csvLines(records: AsyncIterable<RecordRow>, columns: read
   } of records) {
     const date = time === null ? null : (new Date(time).toJSON() ?? String(time))
     const headers = allHeaders.length === 0 ? null : JSON.stringify(allHeaders)
-    yield head + lineOf([String(partition), offset, date, key, ...fields, value, headers, problem, transaction])
+    const keyCells = hasWindows ? [key, window && formatKeyWindow(window)] : [key]
+    yield head + lineOf([String(partition), offset, date, ...keyCells, ...fields, value, headers, problem, transaction])
     head = ''
   }
   yield head

@@ -3,6 +3,7 @@ import { type FetchedBatches, fetchBatches } from '@ottla/client/internal'
 import { ApiError, type Call } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
+import { keyWindowOf } from './key-window.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
 import { sizeOfRecord } from './row-size.ts'
 import { maskingOf } from './unmask.ts'
@@ -25,6 +26,7 @@ export async function wholeRecord(call: Call, location: RecordPosition, isUntrun
     ...location,
     ...batches,
     ...masking,
+    keyWindow: keyWindowOf(call),
     limit: isUntruncated ? Infinity : PREVIEW_BYTES,
   })
   if (found === null) throw missing(location)

@@ -12,11 +12,12 @@ import { sizeOfRow } from '../records/row-size.ts'
 import { type DeadLetterJob, DeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
+import { type KeyWindowJob, type WindowedRecord, withKeyWindow } from './key-window.ts'
 import { type MaskedRecord, type Masking, type MaskJob, withMasks } from './masking.ts'
 import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 import { type Outcomes, transactionStates } from './transactions.ts'
 
-export interface SearchJob extends MaskJob {
+export interface SearchJob extends MaskJob, KeyWindowJob {
   readonly bytes: Uint8Array
   readonly outcomes: Outcomes
   /** Skips the records of aborted transactions. */
@@ -104,12 +105,12 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
       rowBytes += letters.add(raw, masked?.headers)
       return true
     }
-    const record: Decoded =
-      texts === null ? raw : masked === null ? withTexts(topic, raw, texts) : withMaskedTexts(topic, raw, masked, texts)
+    const split = withKeyWindow(raw, masked, job)
+    const record: Decoded = texts === null ? split : withMaskedTexts(topic, split, masked, texts)
     if (filter !== '') undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
-    const row = rowIfMatching(raw, record)
+    const row = rowIfMatching(split, record)
     if (row === null) return true
     keep(row, searched - 1)
     rowBytes += sizeOfRow(row)
@@ -142,7 +143,7 @@ function createRowMapper({
   filter,
   columns,
   isUntruncated,
-}: SearchJob): (raw: ReadRecord, record: Decoded) => RecordRow | null {
+}: SearchJob): (raw: WindowedRecord, record: Decoded) => RecordRow | null {
   const matches = compileFilter(filter)
   const fieldsOf = columns.length === 0 ? null : compileColumns(columns)
   return (raw, record) => {
@@ -163,6 +164,7 @@ function createRowMapper({
       size: raw.value?.length ?? 0,
       headers: raw.headerCount,
       problem,
+      ...(raw.window !== undefined && { window: raw.window }),
       ...(record.isMasked === true && { isMasked: true }),
     }
     return fields === undefined ? row : { ...row, fields }
@@ -191,7 +193,8 @@ function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decode
 }
 
 /** A key or value without classified fields is decoded as usual. */
-function withMaskedTexts(topic: string, raw: Candidate, masked: MaskedRecord, texts: SchemaTexts): Decoded {
+function withMaskedTexts(topic: string, raw: Candidate, masked: MaskedRecord | null, texts: SchemaTexts): Decoded {
+  if (masked === null) return withTexts(topic, raw, texts)
   const others = { ...raw, key: masked.key === null ? raw.key : null, value: masked.value === null ? raw.value : null }
   const record = { ...withMasks(withTexts(topic, others, texts), masked), isMasked: true }
   const undecoded = masked.value?.undecoded ?? null

@@ -4,11 +4,12 @@ import { lastOffsetOf, nextBatch } from '@ottla/protocol'
 import type { Payload, SchemaText, TransactionState, WholeRecord } from '../record-types.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
+import { type KeyWindowJob, withKeyWindow } from './key-window.ts'
 import type { Masking, MaskJob } from './masking.ts'
 import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 import { type Outcomes, transactionStates } from './transactions.ts'
 
-export interface RecordJob extends MaskJob {
+export interface RecordJob extends MaskJob, KeyWindowJob {
   readonly bytes: Uint8Array
   readonly outcomes: Outcomes
   readonly partition: number
@@ -41,18 +42,19 @@ export function findRecord(job: RecordJob, texts: SchemaTexts, masking: Masking 
 }
 
 function resultOf(
-  found: ReadRecord,
+  stored: ReadRecord,
   transaction: TransactionState | null,
-  { topic, limit }: RecordJob,
+  { topic, limit, keyWindow }: RecordJob,
   texts: SchemaTexts,
   masking: Masking | null,
 ): RecordResult {
-  const problem = headerProblem(found)
+  const problem = headerProblem(stored)
   if (problem !== null) return { code: 'TOO_MANY_HEADERS', problem }
-  const { partition, offset, timestamp, headers } = found
+  const masked = masking?.of(stored) ?? null
+  const found = withKeyWindow(stored, masked, { keyWindow })
+  const { partition, offset, timestamp, headers, window } = found
   const decoded = (part: 'key' | 'value'): SchemaText | Undecoded | null =>
     internalText(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
-  const masked = masking?.of(found) ?? null
   const shown = (part: 'key' | 'value'): Payload | null => {
     const own = masked?.[part] ?? null
     if (own === null) return payload(found[part], limit, decoded(part))
@@ -63,6 +65,7 @@ function resultOf(
     offset: String(offset),
     time: timestamp < 0 ? null : timestamp,
     key: shown('key'),
+    ...(window !== undefined && { window }),
     value: shown('value'),
     headers: (masked?.headers ?? headers).map(({ key, value }) => ({ name: key, value: payload(value, limit, null) })),
     transaction,

@@ -10,7 +10,7 @@ import type { FeedManager, ListenOptions } from '../live/live.ts'
 import { checkGrant, grantedKeys, type Tokens } from '../tokens.ts'
 import { EventStream } from './event-stream.ts'
 import type { Exchange } from './exchange.ts'
-import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
+import { formatsOf, keysOf, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
 import { topicName } from './parameters.ts'
 import { fields, integerRange, list, type Reply, type Route, reply, topicField } from './route.ts'
 
@@ -39,7 +39,7 @@ export function eventRoutes(live: FeedManager, tokens: Tokens): Route[] {
         from: 'latest (default), earliest, state, or a time such as 2026-01-31T12:00:00Z.',
         cursor: 'The id of an event. The stream resumes after it.',
         key: 'Only records with this key. May be repeated.',
-        ...FORMAT_QUERY,
+        ...READ_FORMAT_QUERY,
       },
       headers: { 'Last-Event-ID': 'Like `cursor`, and takes precedence over it.' },
       type: 'text/event-stream',

@@ -6,7 +6,7 @@ import type { Queues } from '../queue/queues.ts'
 import { applyAcknowledgements, parseReceipt, receiptText } from '../queue/receipt.ts'
 import { mayDecrypt, recordJson } from '../records/to-json.ts'
 import type { Exchange } from './exchange.ts'
-import { FORMAT_QUERY, formatsOf, RECORD_EXAMPLE } from './formats.ts'
+import { formatsOf, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
 import { fields, int32, integerRange, list, MAX_RECORDS, type Reply, type Route, topicField } from './route.ts'
 
 /** Once a response has this many characters, the remaining records are not decoded. */
@@ -32,7 +32,7 @@ export function queueRoutes(queues: Queues): Route[] {
       method: 'POST',
       path: '/share-groups/:group/receive',
       summary: 'Takes records of a share group. Others get them again unless they are acknowledged within `lockMs`',
-      query: FORMAT_QUERY,
+      query: READ_FORMAT_QUERY,
       body: Receive,
       example: { records: [{ ...RECORD_EXAMPLE, deliveryCount: 1 }], receipt: 'eyJicm9r…', lockMs: 30_000 },
       handle: (exchange) => receive(exchange, queues),

@@ -7,11 +7,11 @@ import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
 import { readAt, requirePartition } from '../records/read.ts'
-import { type KeyOrValue, MAX_RECORD_BYTES, mayDecrypt, partJson, recordJson } from '../records/to-json.ts'
+import { type KeyOrValue, keyJson, MAX_RECORD_BYTES, mayDecrypt, recordJson } from '../records/to-json.ts'
 import type { Outgoing } from '../records/write.ts'
 import { checkGrant, grantedKeys, tokenExpiredError } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
-import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
+import { FORMAT_QUERY, formatsOf, keysOf, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
 import { integerParameter } from './parameters.ts'
 import { produceRecords } from './produce.ts'
 import { fields, IDEMPOTENCY, int32, integerRange, list, MAX_RECORDS, type Reply, type Route } from './route.ts'
@@ -56,7 +56,7 @@ export const recordRoutes: readonly Route[] = [
       limit: 'The maximum number of records. Default 100.',
       waitMs: 'How long to wait for a first record. Default 0.',
       key: 'Only records with this key. May be repeated.',
-      ...FORMAT_QUERY,
+      ...READ_FORMAT_QUERY,
     },
     example: { records: [RECORD_EXAMPLE], next: 8 },
     acceptsTokens: true,
@@ -68,6 +68,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
   const { caller, grant, topic } = exchange
   checkGrant(grant, 'write', topic)
   const formats = formatsOf(exchange)
+  if (formats.keyWindow !== undefined) throw new GatewayError(400, '`keyWindow` applies only to reading')
   const { records } = await exchange.json(NewRecords)
   if (grant?.keys != null) {
     // Another format would encode the same JSON key as different bytes.
@@ -147,7 +148,7 @@ async function read(exchange: Exchange): Promise<Reply> {
         next = record.offset
         break
       }
-      if (keys !== null && !keys.has((await partJson(caller, record, 'key', { ...view, key: 'auto' })).json)) continue
+      if (keys !== null && !keys.has((await keyJson(caller, record, { ...view, key: 'auto' })).json)) continue
       const { json } = await recordJson(caller, record, view)
       reserve(json.length)
       rendered.push(json)

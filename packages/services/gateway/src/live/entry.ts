@@ -1,7 +1,7 @@
 import type { ConsumerRecord } from '@ottla/client'
 import { sizeOfRecord } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
-import { partJson, type Rendered, recordJson, type View } from '../records/to-json.ts'
+import { keyJson, type Rendered, recordJson, type View } from '../records/to-json.ts'
 
 /** Cached JSON is limited to this multiple of the record size. Many views or long field names could exceed it. */
 const MAX_GROWTH = 4
@@ -21,13 +21,15 @@ export class Entry {
 
   /** Rejects if the registry is unavailable. */
   json(caller: Caller, view: View): Rendered | Promise<Rendered> {
-    return this.#renderCached(`${view.key} ${view.value} ${view.decrypts}`, () => recordJson(caller, this.record, view))
+    return this.#renderCached(`${view.key} ${view.keyWindow} ${view.value} ${view.decrypts}`, () =>
+      recordJson(caller, this.record, view),
+    )
   }
 
   /** The JSON of the key in the format `auto`. Filters compare it. */
-  key(caller: Caller, { decrypts }: View): Rendered | Promise<Rendered> {
-    return this.#renderCached(decrypts ? 'plain key' : 'key', () =>
-      partJson(caller, this.record, 'key', { key: 'auto', value: 'auto', decrypts }),
+  key(caller: Caller, { decrypts, keyWindow }: View): Rendered | Promise<Rendered> {
+    return this.#renderCached(`key ${keyWindow} ${decrypts}`, () =>
+      keyJson(caller, this.record, { key: 'auto', keyWindow, value: 'auto', decrypts }),
     )
   }
 

@@ -32,7 +32,7 @@ export interface TopicSubscription extends TopicCursor {
   readonly starts: readonly number[]
 }
 
-export interface ListenerView extends Pick<View, 'key' | 'value'> {
+export interface ListenerView extends Pick<View, 'key' | 'keyWindow' | 'value'> {
   /** Only records with these keys, as JSON. null: all. */
   readonly keys: ReadonlySet<string> | null
 }
@@ -173,8 +173,8 @@ export class Listener implements Subscriber {
     next: number | null,
   ): Promise<LiveEvent[]> {
     const { caller } = this
-    const { key, value, keys } = this.#view
-    const view = { key, value, decrypts: topic.feed.decrypts }
+    const { key, keyWindow, value, keys } = this.#view
+    const view = { key, keyWindow, value, decrypts: topic.feed.decrypts }
     const first = lowerBound(entries, topic.offsets[partition]!, (entry) => entry)
     const rendered: (readonly [record: Entry['record'], source: Rendered])[] = []
     let at = first

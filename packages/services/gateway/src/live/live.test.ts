@@ -181,6 +181,7 @@ describe('a token', () => {
       ['POST /tokens', { read: ['b'] }],
       ['GET /topics/a,b/events'],
       ['GET /topics/a/events?key=ben'],
+      ['GET /topics/a/partitions/0/records?keyWindow=time'],
       ['GET /topics/b/partitions/0/records'],
       ['POST /share-groups/g/receive', { topic: 'a' }],
       ['POST /consumers/g', {}],

@@ -1,7 +1,14 @@
 /** Renders records as JSON by concatenating strings, so that numbers keep all their digits. */
 
 import { isUtf8 } from 'node:buffer'
-import { checkJsonSize, exceedsJsonLength, KeyedMutex } from '@ottla/base'
+import {
+  checkJsonSize,
+  exceedsJsonLength,
+  KeyedMutex,
+  type KeyWindow,
+  type KeyWindowType,
+  splitWindowedKey,
+} from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import { sizeOfRecord, unmaskRefusal } from '@ottla/client/internal'
 import {
@@ -41,6 +48,8 @@ export type Format = (typeof FORMATS)[number]
 export interface View {
   readonly key: Format
   readonly value: Format
+  /** If set, keys end in a window, and the format `key` applies to the bytes before it. */
+  readonly keyWindow?: KeyWindowType | undefined
   /** If false, encrypted fields stay encrypted. */
   readonly decrypts: boolean
 }
@@ -86,22 +95,33 @@ async function renderRecord(
   if (sizeOfRecord(record) > MAX_RECORD_BYTES) return omitted()
   const headers = await caller.cpu.run(() => headersJson(record))
   if (headers.length > maxHeldChars) return null
-  const key = await partJson(caller, record, 'key', view)
+  const key = await keyJson(caller, record, view)
   if (headers.length + key.json.length > maxHeldChars) return null
   const value = await partJson(caller, record, 'value', view)
   const error = value.error ?? key.error
   const rest = error === undefined ? more : `${more},"error":${JSON.stringify(error)}`
-  const json = `{${position},"key":${key.json},"value":${value.json},"headers":${headers}${rest}}`
+  const window = key.window === undefined ? '' : `,"window":${JSON.stringify(key.window)}`
+  const json = `{${position},"key":${key.json}${window},"value":${value.json},"headers":${headers}${rest}}`
   if (json.length > MAX_JSON_CHARS) return omitted()
   return { json, isVolatile: key.isVolatile === true || value.isVolatile === true }
 }
 
-export async function partJson(
+/** The key without its window. A key that lacks the expected window is rendered as bytes, with an error. */
+export async function keyJson(
   caller: Caller,
   record: ConsumerRecord,
-  part: KeyOrValue,
   view: View,
-): Promise<Rendered> {
+): Promise<Rendered & { readonly window?: KeyWindow }> {
+  if (view.keyWindow === undefined || record.key === null) return await partJson(caller, record, 'key', view)
+  const parts = splitWindowedKey(record.key, view.keyWindow)
+  if (parts === null) {
+    const bytes = await partJson(caller, record, 'key', { ...view, key: 'binary' })
+    return { ...bytes, error: `the key has no ${view.keyWindow} window` }
+  }
+  return { ...(await partJson(caller, { ...record, key: parts.key }, 'key', view)), window: parts.window }
+}
+
+async function partJson(caller: Caller, record: ConsumerRecord, part: KeyOrValue, view: View): Promise<Rendered> {
   const bytes = record[part]
   const format = view[part]
   if (bytes === null) return { json: 'null' }

@@ -13,6 +13,7 @@ import { Failure } from '../../components/notice.tsx'
 import { bytes, count, formatTimestamp } from '../../format.ts'
 import { call } from '../../state/api.ts'
 import { currentUrl, fullUrl, navigate, query, withQuery } from '../../state/route.ts'
+import { describeWindow } from './key-window.tsx'
 import { displayText, isTruncated, PayloadView } from './payload.tsx'
 import { recordPosition } from './search.ts'
 import { TRANSACTIONS } from './transaction.tsx'
@@ -32,7 +33,9 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
   const load = async (whole: string): Promise<void> => {
     error.value = null
     try {
-      record.value = await call<WholeRecord>(source + whole + unmaskParameter(whole === '' ? '?' : '&'))
+      const parameters = new URLSearchParams(whole)
+      for (const name of ['keyWindow', 'unmask']) if (query(name) !== '') parameters.set(name, query(name))
+      record.value = await call<WholeRecord>(parameters.size === 0 ? source : `${source}?${parameters.toString()}`)
     } catch (failure) {
       error.value = (failure as Error).message
     }
@@ -150,6 +153,7 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
       {transaction !== null && (
         <p class={transaction === 'committed' ? 'soft gap' : 'warn-text gap'}>{TRANSACTIONS[transaction]}</p>
       )}
+      {record.window !== undefined && <p class="soft gap">{describeWindow(record.window, key?.isMasked === true)}</p>}
       {part === 'headers' ? (
         <Headers headers={headers} loadAll={loadAll} />
       ) : (

@@ -9,6 +9,7 @@ import { count, exact, formatTimestamp, plural, rate, UNKNOWN } from '../../form
 import { compactPreview } from '../../json.ts'
 import { query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
+import { KeyWindowChoice, windowColumns } from './key-window.tsx'
 import { recordPosition, type Search, type SearchControl } from './search.ts'
 import { TransactionMark } from './transaction.tsx'
 
@@ -32,6 +33,7 @@ const columns = (maxChars: number, hasJsonKeys: boolean): readonly Column<Record
         <span class="dim">{key === null ? 'none' : 'empty'}</span>
       ),
   },
+  ...windowColumns(),
   ...fieldColumns(),
   {
     id: 'value',
@@ -137,11 +139,13 @@ interface RecordTableProps {
 
 function RecordTable({ records, isLive, selectedPosition }: RecordTableProps): VNode {
   // Based on the first record received, so that column widths stay stable.
-  const hasJsonKeys = records?.at(isLive ? -1 : 0)?.key?.startsWith('{') === true
+  const first = records?.at(isLive ? -1 : 0)
+  const hasJsonKeys = first?.key?.startsWith('{') === true
+  const hasYears = /\d{4}/.test(formatTimestamp(first?.time ?? null))
   return (
     <Table
       label="Records"
-      kind={hasJsonKeys ? 'records data json-keys' : 'records data'}
+      kind={`records data${hasJsonKeys && query('keyWindow') === '' ? ' json-keys' : ''}${hasYears ? ' with-years' : ''}`}
       columns={columns(charsPerCell(), hasJsonKeys)}
       rows={records}
       keyOf={recordPosition}
@@ -179,6 +183,7 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'selectedPosition'>
       {(isCommitted() || search.value.hasTransactions) && (
         <Choice label="Transactions" name="isolation" options={ISOLATIONS} />
       )}
+      <KeyWindowChoice records={records} />
       {isLive && (
         <a
           class="button small"

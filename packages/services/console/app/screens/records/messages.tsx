@@ -14,7 +14,7 @@ import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
-const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation', 'unmask'] as const
+const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation', 'keyWindow', 'unmask'] as const
 /** Prompts for the start positions that require a value. */
 const PROMPTS = new Map([
   ['time', ['Choose a time', 'Enter it above, or click into the chart.']],
@@ -38,6 +38,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const { records, error, reached, isRunning } = search.value
   useInfiniteScroll(loadMore, searched, isRunning)
   const chosen = query('record')
+  const detailKey = `${chosen} ${query('unmask')} ${query('keyWindow')}`
   return (
     <>
       <QueryBar topic={name} />
@@ -82,9 +83,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
             </section>
           </div>
         )}
-        {chosen !== '' && (
-          <RecordDetail key={`${chosen} ${query('unmask')}`} path={path} position={chosen} records={records} />
-        )}
+        {chosen !== '' && <RecordDetail key={detailKey} path={path} position={chosen} records={records} />}
       </div>
     </>
   )

@@ -1,0 +1,41 @@
+import type { VNode } from 'preact'
+import type { RecordRow, RecordWindow } from '../../../src/record-types.ts'
+import { Choice } from '../../components/choice.tsx'
+import type { Column } from '../../components/table.tsx'
+import { formatTimestamp } from '../../format.ts'
+import { query } from '../../state/route.ts'
+
+const TYPES = [
+  { id: '', label: 'Plain keys' },
+  { id: 'time', label: 'Time windows' },
+  { id: 'session', label: 'Sessions' },
+]
+
+/** A windowed key is never text, and has more than eight bytes. */
+const MAY_BE_WINDOWED = /^0x[\da-f]{18}/
+
+/** Appears only for topics whose keys could have a window. */
+export function KeyWindowChoice({ records }: { readonly records: readonly RecordRow[] }): VNode | null {
+  if (query('keyWindow') === '' && !records.some(({ key }) => MAY_BE_WINDOWED.test(key ?? ''))) return null
+  return <Choice label="Windowed keys" name="keyWindow" options={TYPES} />
+}
+
+export function windowColumns(): Column<RecordRow>[] {
+  if (query('keyWindow') === '') return []
+  const column = (bound: keyof RecordWindow): Column<RecordRow> => ({
+    id: `window ${bound}`,
+    head: `Window ${bound}`,
+    kind: 'cut wide',
+    cell: ({ window }) => (window == null ? <span class="dim">not decoded</span> : formatTimestamp(window[bound])),
+  })
+  // The detail panel leaves no room for the end, and shows it itself.
+  const showsEnd = query('keyWindow') === 'session' && query('record') === ''
+  return showsEnd ? [column('start'), column('end')] : [column('start')]
+}
+
+export function describeWindow(window: RecordWindow | null, isKeyMasked: boolean): string {
+  if (isKeyMasked) return 'The window is masked together with the key.'
+  if (window === null) return `The key has no ${query('keyWindow')} window.`
+  const start = formatTimestamp(window.start)
+  return window.end === null ? `Window starting ${start}` : `Session from ${start} to ${formatTimestamp(window.end)}`
+}
