@@ -73,6 +73,7 @@ export default {
         '/docs/catalog': 'Catalog',
         '/docs/streams': 'Streams',
         '/docs/sql': 'SQL',
+        '/docs/sql-functions': 'SQL functions',
         '/docs/sql-server': 'SQL server',
         '/docs/connect': 'Connect and CDC',
         '/docs/connectors': 'Write a connector',

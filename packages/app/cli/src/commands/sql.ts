@@ -31,6 +31,7 @@ import { port } from '../input/port.ts'
 import { createCompletionSource } from '../sql/completions.ts'
 import { LiveTable } from '../sql/live-table.ts'
 import { prompt } from '../sql/prompt.ts'
+import { RowPrinter } from '../sql/row-printer.ts'
 import { type ServerOption, type ServerOutcome, ServerSession, serverFor } from '../sql/server-session.ts'
 import { changelogView, describeEmptyResult, type RowFormat, rowWriter } from '../sql/views.ts'
 import type { SqlServerOptions } from './sql-server.ts'
@@ -234,6 +235,7 @@ async function print(
   else if (outcome.type === 'inspection') {
     const { inspection } = outcome
     const rows = rowsOf(inspection)
+    if (inspection.type === 'function') return await printUntruncated(rows, options)
     const isDeclared = inspection.type === 'streams' || inspection.type === 'tables'
     if (rows.length === 0 && inspection.type !== 'plan' && inspection.type !== 'source')
       note(`there are no ${inspection.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`)
@@ -253,9 +255,15 @@ async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
     )
   }
   const { rows = [] } = entity
+  if (entity['@type'] === 'describe_function') return await printUntruncated(rows as JsonObject[], options)
   if (rows.length === 0 && !entity['@type'].endsWith('Description')) note('there are none')
   await rowWriter(formatOf(options))(rows as JsonObject[])
   if (entity['@type'] === 'queryDescription') await printTopology(entity.queryDescription.topology, options)
+}
+
+async function printUntruncated(rows: readonly JsonObject[], options: SqlOptions): Promise<void> {
+  const format = formatOf(options)
+  await (format === 'table' ? writeOut(Buffer.from(new RowPrinter(Infinity).lines(rows))) : rowWriter(format)(rows))
 }
 
 async function printTopology(topology: string, options: SqlOptions): Promise<void> {

@@ -12,6 +12,11 @@ const MAX_CELL_WIDTH = 40
 export class RowPrinter {
   #columnNames: readonly string[] = []
   #widths: number[] = []
+  readonly #maxCellWidth: number
+
+  constructor(maxCellWidth: number = MAX_CELL_WIDTH) {
+    this.#maxCellWidth = maxCellWidth
+  }
 
   /**
    * Returns the lines for these rows. The names of the columns come first, and again if they change or if `hasHeader`
@@ -24,7 +29,7 @@ export class RowPrinter {
       this.#columnNames = names
       this.#widths = names.map((name) => name.length)
     }
-    const cells = rows.map((row) => this.#columnNames.map((name) => cellOf(row[name])))
+    const cells = rows.map((row) => this.#columnNames.map((name) => cellOf(row[name], this.#maxCellWidth)))
     for (const line of cells) {
       for (const [at, { text }] of line.entries()) this.#widths[at] = Math.max(this.#widths[at]!, text.length)
     }
@@ -51,10 +56,10 @@ export class RowPrinter {
   }
 }
 
-function cellOf(value: unknown): { readonly text: string; readonly isNumber: boolean } {
+function cellOf(value: unknown, maxWidth: number): { readonly text: string; readonly isNumber: boolean } {
   const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal
   if (value === null || value === undefined) return { text: '-', isNumber: true }
   // Record data is untrusted, and control characters could manipulate the terminal.
   const text = escapeControls(typeof value === 'string' ? value : jsonText(value))
-  return { text: text.length > MAX_CELL_WIDTH ? `${text.slice(0, MAX_CELL_WIDTH - 1)}…` : text, isNumber }
+  return { text: text.length > maxWidth ? `${text.slice(0, maxWidth - 1)}…` : text, isNumber }
 }

@@ -2,8 +2,8 @@
 
 import { topicPolicy } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
-import { aggregateNames } from '../functions/aggregates.ts'
-import { functionNames } from '../functions/functions.ts'
+import { listedFunctions } from '../functions/functions.ts'
+import { describeFunction, type FunctionDescription } from '../functions/reference/reference.ts'
 import { declaredName, type InspectStatement, type Statement } from '../language/syntax.ts'
 import { planQuery } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
@@ -29,6 +29,7 @@ export type InspectionResult =
       readonly type: 'functions'
       readonly functions: readonly { readonly name: string; readonly type: 'SCALAR' | 'AGGREGATE' | 'TABLE' }[]
     }
+  | { readonly type: 'function'; readonly function: FunctionDescription }
   | {
       readonly type: 'source'
       readonly source: Source
@@ -50,6 +51,7 @@ export async function inspectCatalog(
   environment: Environment,
 ): Promise<InspectionResult> {
   if (request.type === 'explain') return await explain(request.subject, catalog, environment)
+  if (request.type === 'describe function') return { type: 'function', function: describeFunction(request.name) }
   if (request.type === 'describe') {
     const { name } = request
     const reading = { from: { name, alias: name, isTable: false }, joins: [] }
@@ -63,13 +65,7 @@ export async function inspectCatalog(
   if (what === 'queries') return { type: what, queries: [...catalog.queries.values()] }
   if (what === 'streams' || what === 'tables')
     return { type: what, sources: [...catalog.sources.values()].filter(({ kind }) => `${kind}s` === what) }
-  if (what === 'functions') {
-    const all = { SCALAR: functionNames, AGGREGATE: aggregateNames, TABLE: ['cube_explode', 'explode'] }
-    const functions = (['SCALAR', 'AGGREGATE', 'TABLE'] as const).flatMap((type) =>
-      all[type].map((name) => ({ name: name.toUpperCase(), type })),
-    )
-    return { type: what, functions }
-  }
+  if (what === 'functions') return { type: what, functions: listedFunctions }
   const topics = (await environment.kafka.admin().topics.list({ internal: true }))
     .filter(({ name }) => what === 'all topics' || !isInternal(name))
     .map(({ name, partitions }) => ({
@@ -137,6 +133,7 @@ async function draftQuery(
 export function rowsOf(result: InspectionResult): JsonObject[] {
   if (result.type === 'topics') return [...result.topics]
   if (result.type === 'functions') return [...result.functions]
+  if (result.type === 'function') return functionRows(result.function)
   if (result.type === 'queries')
     return result.queries.map(({ id, sink, statement }) => ({ id, sink: sink.name, topic: sink.topic, statement }))
   if ('sources' in result) {
@@ -150,6 +147,15 @@ export function rowsOf(result: InspectionResult): JsonObject[] {
   }
   const { columns } = result.type === 'source' ? result.source : result
   return columns.map(({ name, type, role }) => ({ name, type: typeText(type), role }))
+}
+
+function functionRows({ type, signatures, description, example }: FunctionDescription): JsonObject[] {
+  return [
+    { property: 'type', value: type },
+    ...signatures.map((value) => ({ property: 'signature', value })),
+    { property: 'description', value: description },
+    { property: 'example', value: example },
+  ]
 }
 
 function isInternal(topic: string): boolean {

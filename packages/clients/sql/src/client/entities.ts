@@ -59,6 +59,18 @@ export interface FieldInfo {
   readonly type?: 'KEY' | 'HEADER'
 }
 
+/** One overload of a function. */
+export interface FunctionInfo {
+  readonly arguments: readonly {
+    readonly name: string
+    readonly type: string
+    readonly description: string
+    readonly isVariadic: boolean
+  }[]
+  readonly returnType: string
+  readonly description: string
+}
+
 export interface CommandStatus {
   readonly status: 'SUCCESS'
   readonly message: string
@@ -83,6 +95,18 @@ export type EntityBody =
   | {
       readonly '@type': 'function_names'
       readonly functions: readonly { readonly name: string; readonly type: string }[]
+    }
+  | {
+      readonly '@type': 'describe_function'
+      readonly name: string
+      readonly type: string
+      readonly description: string
+      readonly author: string
+      readonly version: string
+      readonly path: string
+      readonly functions: readonly FunctionInfo[]
+      /** Ottla: an expression and its result. */
+      readonly example: string
     }
   | {
       readonly '@type': 'sourceDescription'

@@ -1,3 +1,5 @@
+import { SqlError } from '../errors.ts'
+import { aggregateNames } from './aggregates.ts'
 import { bytesFunctions } from './bytes.ts'
 import { collectionFunctions } from './collections.ts'
 import { comparisonFunctions } from './comparisons.ts'
@@ -5,6 +7,7 @@ import type { SqlFunction } from './define.ts'
 import { jsonFunctions } from './json-functions.ts'
 import { mathFunctions } from './math.ts'
 import { patternFunctions } from './patterns.ts'
+import type { FunctionType } from './reference/entry.ts'
 import { stringFunctions } from './strings.ts'
 import { timeFunctions } from './times.ts'
 
@@ -35,12 +38,29 @@ const ALIASES: ReadonlyMap<string, string> = new Map(
   }),
 )
 
-export function functionNamed(name: string): SqlFunction | undefined {
-  return functions.get(ALIASES.get(name) ?? name)
+export function canonicalName(name: string): string {
+  return ALIASES.get(name) ?? name
 }
 
-/** The names that `show functions` lists, which exclude operators. */
+export function functionNamed(name: string): SqlFunction | undefined {
+  return functions.get(canonicalName(name))
+}
+
+/** The names of the scalar functions, which exclude operators. */
 export const functionNames: readonly string[] = [...functions.keys(), ...ALIASES.keys()]
   .concat('now', 'transform', 'filter', 'reduce')
   .filter((name) => /^\w+$/.test(name) && !['in', 'like', 'ilike', 'not', 'negative', 'array', 'map'].includes(name))
   .toSorted()
+
+const NAMES_BY_TYPE = { SCALAR: functionNames, AGGREGATE: aggregateNames, TABLE: ['cube_explode', 'explode'] }
+
+/** The result of `show functions`. */
+export const listedFunctions: readonly { readonly name: string; readonly type: FunctionType }[] = (
+  ['SCALAR', 'AGGREGATE', 'TABLE'] as const
+).flatMap((type) => NAMES_BY_TYPE[type].map((name) => ({ name: name.toUpperCase(), type })))
+
+export function unknownFunctionError(name: string, at: number): SqlError {
+  const similar = [...functionNames, ...aggregateNames].filter((one) => one.startsWith(name.slice(0, 2)))
+  const advice = similar.length === 0 ? '' : ` Some are ${similar.join(', ')}.`
+  return new SqlError(`there is no function ${name}.${advice} \`show functions\` lists all`, at)
+}

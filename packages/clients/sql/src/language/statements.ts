@@ -96,13 +96,7 @@ function parseBody(cursor: Cursor): StatementBody {
     const ifExists = cursor.accept('if', 'exists')
     return { type: 'drop', kind, ifExists, name: sourceName(cursor), deletesTopic: cursor.accept('delete', 'topic') }
   }
-  if (cursor.accept('describe')) {
-    // `extended` is accepted but has no effect, because descriptions are always complete.
-    cursor.accept('extended')
-    const name = sourceName(cursor)
-    cursor.accept('extended')
-    return { type: 'describe', name }
-  }
+  if (cursor.accept('describe')) return parseDescribe(cursor)
   if (cursor.accept('explain')) {
     if (!['select', 'create', 'insert'].some((word) => cursor.isAt(word)))
       return { type: 'explain', subject: sourceName(cursor) }
@@ -122,6 +116,15 @@ function parseBody(cursor: Cursor): StatementBody {
     '"select", "create", "insert", "show", "describe", "explain", "drop", "pause", "resume" or "terminate"',
     EXAMPLE,
   )
+}
+
+function parseDescribe(cursor: Cursor): StatementBody {
+  // `extended` is accepted but has no effect, because descriptions are always complete.
+  cursor.accept('extended')
+  const name = sourceName(cursor)
+  cursor.accept('extended')
+  const namesFunction = name.text.toLowerCase() === 'function' && cursor.next.type !== 'end' && !cursor.isAt(';')
+  return namesFunction ? { type: 'describe function', name: sourceName(cursor) } : { type: 'describe', name }
 }
 
 function rejectUnsupported(cursor: Cursor): void {

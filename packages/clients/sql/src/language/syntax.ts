@@ -200,6 +200,7 @@ export interface Drop {
 export type InspectStatement =
   | { readonly type: 'show'; readonly what: 'streams' | 'tables' | 'topics' | 'all topics' | 'queries' | 'functions' }
   | { readonly type: 'describe'; readonly name: Name }
+  | { readonly type: 'describe function'; readonly name: Name }
   | { readonly type: 'explain'; readonly subject: Name | Statement }
 
 export type QueryAction = 'terminate' | 'pause' | 'resume'

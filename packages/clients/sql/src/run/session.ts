@@ -52,6 +52,7 @@ export class Session {
         return { type: 'query', query: await Query.open(statement, catalog, environment, options) }
       case 'show':
       case 'describe':
+      case 'describe function':
       case 'explain':
         return { type: 'inspection', inspection: await inspectCatalog(statement, catalog, environment) }
       case 'set':

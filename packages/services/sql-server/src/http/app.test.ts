@@ -22,6 +22,17 @@ it('runs statements, and responds in the shapes of ksqlDB', async () => {
       applicationId: expect.stringMatching(/^sql-SALES-/) as string,
     },
   ])
+  const text = { name: 'text', type: 'STRING', description: '', isVariadic: false }
+  expect(await sql.execute('describe function upper')).toMatchObject([
+    {
+      '@type': 'describe_function',
+      name: 'UPPER',
+      type: 'SCALAR',
+      functions: [{ arguments: [text], returnType: 'STRING' }],
+      rows: expect.arrayContaining([{ property: 'signature', value: 'upper(text STRING) -> STRING' }]) as unknown,
+    },
+  ])
+  await expect(sql.execute('describe function constructor')).rejects.toThrow('there is no function constructor')
   expect(await sql.execute('show streams; describe sales; explain CTAS_SALES_1')).toMatchObject([
     { streams: [{ type: 'STREAM', name: 'ORDERS', topic: 'orders', valueFormat: 'JSON' }] },
     { sourceDescription: { fields: [{ name: 'REGION', type: 'KEY' }, { schema: { type: 'INTEGER' } }] } },

@@ -50,6 +50,7 @@ async function bodyOf(statement: Statement, call: Call): Promise<EntityBody | nu
       return null
     case 'show':
     case 'describe':
+    case 'describe function':
     case 'explain':
       return await inspectionResponse(statement, call)
     case 'create':

@@ -19,7 +19,7 @@ import { Rights, topicsOf } from './rights.ts'
 const CONCURRENT_LAG_REQUESTS = 16
 const LAG_TIMEOUT_MS = 2000
 
-type Inspection = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
+type Inspection = Extract<Statement, { type: 'show' | 'describe' | 'describe function' | 'explain' }>
 
 export async function inspectionResponse(
   inspection: Inspection,
@@ -114,6 +114,8 @@ function bodyOf(found: InspectionResult, infoOf: (query: PersistentQuery) => Que
       return { '@type': 'queries', queries: found.queries.map(infoOf) }
     case 'functions':
       return { '@type': 'function_names', functions: found.functions }
+    case 'function':
+      return functionBody(found)
     case 'topics': {
       const topics = found.topics.map(({ name, partitions, replicas }) => ({
         name,
@@ -154,6 +156,17 @@ function bodyOf(found: InspectionResult, infoOf: (query: PersistentQuery) => Que
 function sourceInfo({ kind, name, topic, key, value, window }: Source): SourceInfo {
   const type = kind === 'stream' ? 'STREAM' : 'TABLE'
   return { type, name, topic, keyFormat: key.format, valueFormat: value.format, isWindowed: window !== null }
+}
+
+function functionBody(found: Extract<InspectionResult, { type: 'function' }>): EntityBody {
+  const { name, type, description, example, overloads } = found.function
+  const functions = overloads.map(({ parameters, returnType }) => ({
+    arguments: parameters.map((parameter) => ({ ...parameter, description: '' })),
+    returnType,
+    description,
+  }))
+  const origin = { author: 'Ottla', version: '', path: 'internal' }
+  return { '@type': 'describe_function', name, type, description, ...origin, functions, example }
 }
 
 function fieldOf({ name, type, role }: Pick<Column, 'name' | 'type'> & { role?: Column['role'] }): FieldInfo {
