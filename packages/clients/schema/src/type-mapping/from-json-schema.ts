@@ -151,6 +151,8 @@ class Mapper {
       const prefix = valuesOf(parts, 'prefixItems').flatMap(listOf)
       return { kind: 'array', items: this.#widen(typeAt('items'), prefix), isMap: hint === 'map' }
     }
+    // A numeric hint on a string would make valid documents unreadable.
+    if (this.#inference === 'full' && type === 'string' && hint !== 'bytes') return { kind: 'string' }
     const kind = (BY_HINT.get(hint) as PrimitiveType | undefined) ?? BY_TYPE.get(type)
     return kind === undefined ? ANY : { kind }
   }

@@ -3,7 +3,7 @@ import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { arrayOf, BIGINT, BYTES, DOUBLE, STRING } from '../types/type.ts'
 import { describeValue } from './comparisons.ts'
-import { define, type Functions, type SqlFunction } from './define.ts'
+import { define, type Functions, type SqlFunction, withLiteralCheck } from './define.ts'
 import { md5 } from './md5.ts'
 import { simplify } from './numbers.ts'
 
@@ -21,10 +21,15 @@ export function encodingFunctions({ isLegacy }: { readonly isLegacy: boolean }):
       ? bytes.toString('latin1').replaceAll(NON_ASCII, '\uFFFD')
       : bytes.toString(encodingOf(name))
   return {
-    to_bytes: define(['text', 'text'], BYTES, parse),
-    from_bytes: define(['bytes', 'text'], STRING, (bytes, name) =>
-      encodingOf(name) === 'hex' ? format(bytes, name).toUpperCase() : format(bytes, name),
+    to_bytes: withLiteralCheck(1, encodingOf, define(['text', 'text'], BYTES, parse)),
+    from_bytes: withLiteralCheck(
+      1,
+      encodingOf,
+      define(['bytes', 'text'], STRING, (bytes, name) =>
+        encodingOf(name) === 'hex' ? format(bytes, name).toUpperCase() : format(bytes, name),
+      ),
     ),
+    // As in ksqlDB, an unknown encoding is null here, even if it is a literal.
     encode: define(['text', 'text', 'text'], STRING, (text, from, to) => format(parse(text, from), to)),
   }
 }
@@ -60,9 +65,16 @@ export function withBytesOverload(forText: SqlFunction): SqlFunction {
 function normalize(text: string, name: string): string {
   const encoding = encodingOf(name)
   if (encoding === 'ascii') return text.replaceAll(NON_ASCII, '?')
+  if (encoding === 'base64') checkBase64(text)
   if (encoding !== 'hex') return text
   if (text.startsWith('0x') && text.length % 2 === 1) return `0${text.slice(2)}`
   return /^x'([\da-f]*)'$/i.exec(text)?.[1] ?? text
+}
+
+/** Node's decoder silently drops a dangling character, and everything after the first padding. */
+function checkBase64(text: string): void {
+  const digits = /^([^=]*)=*$/.exec(text.replaceAll(/\s/g, ''))?.[1]
+  if (digits === undefined || digits.length % 4 === 1) throw new SqlError(`${describeValue(text)} is not base64`)
 }
 
 function toBytes(text: string, name: string): Buffer {

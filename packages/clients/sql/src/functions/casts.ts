@@ -3,7 +3,7 @@ import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { coerce, isNotFinite, numberOf } from '../types/coerce.ts'
-import { ANY, findByName, isNumeric, isTime, itemOf, type SqlType, typeText } from '../types/type.ts'
+import { ANY, findByName, isNested, isNumeric, isTime, itemOf, type SqlType, typeText } from '../types/type.ts'
 import { describeValue } from './comparisons.ts'
 import { isNumber } from './numbers.ts'
 import { asText } from './text.ts'
@@ -35,6 +35,15 @@ export function cast(value: Value, from: SqlType, to: SqlType, format: typeof te
       cast(findByName(given, name)?.one ?? null, findByName(fields, name)?.type ?? ANY, type, format),
     ]),
   )
+}
+
+/** Throws SqlError for a cast to or from a nested type or bytes that would turn every value into null. */
+export function checkCast(from: SqlType, to: SqlType, at: number): void {
+  const shapeOf = (type: SqlType): string =>
+    type.kind === 'ARRAY' || type.kind === 'BYTES' ? type.kind : isNested(type) ? 'object' : 'scalar'
+  if (from.kind === 'ANY' || to.kind === 'STRING' || shapeOf(from) === shapeOf(to)) return
+  const advice = to.kind === 'BYTES' ? '. Use to_bytes' : '. To parse JSON, use json_items or json_records'
+  throw new SqlError(`${typeText(from)} cannot be cast to ${typeText(to)}${from.kind === 'STRING' ? advice : ''}`, at)
 }
 
 function number(value: Value, to: SqlType): Value {

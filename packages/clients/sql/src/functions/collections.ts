@@ -6,7 +6,15 @@ import { isObject } from '../plan/row.ts'
 import { ANY, arrayOf, BOOLEAN, INTEGER, itemOf, mapOf, STRING, structOf } from '../types/type.ts'
 import { textOf } from './casts.ts'
 import { extreme, order } from './comparisons.ts'
-import { commonArgType, define, defineVariadic, type Functions, firstArgType, type SqlFunction } from './define.ts'
+import {
+  commonArgType,
+  define,
+  defineVariadic,
+  type Functions,
+  firstArgType,
+  type Numeric,
+  type SqlFunction,
+} from './define.ts'
 import { equalityKey } from './json.ts'
 import { EXACT_OPERATORS, isNumber } from './numbers.ts'
 import { joinStrings } from './strings.ts'
@@ -88,14 +96,13 @@ export const collectionFunctions: Functions = {
   ),
   generate_series: define(
     ['number', 'number', 'number?'],
-    ([type]) => arrayOf(type ?? ANY),
-    (from, to, given) => {
-      const distance = Number(EXACT_OPERATORS['-'](to, from))
-      const step = given ?? (distance < 0 ? -1 : 1)
-      const length = Math.floor(distance / Number(step)) + 1
-      if (!(length >= 1 && length <= MAX_SERIES_LENGTH))
-        throw new SqlError(`a series must reach its end within ${MAX_SERIES_LENGTH} steps`)
-      return Array.from({ length }, (_, at) => EXACT_OPERATORS['+'](from, EXACT_OPERATORS['*'](at, step)!))
+    (types) => arrayOf(commonArgType(types)),
+    (from, to, step) => {
+      const items = series(from, to, step)
+      // The floating-point quotient can fall just short of the last step: 0.3 / 0.1 is less than 3.
+      const reachesEnd =
+        step !== undefined && order(items.at(-1)!, to) !== 0 && order(seriesItem(from, step, items.length), to) === 0
+      return reachesEnd ? [...items, to] : items
     },
   ),
   as_map: define(
@@ -123,6 +130,19 @@ export const collectionFunctions: Functions = {
       ),
     (map, isSorted) => (isSorted ? Object.keys(map).sort() : Object.keys(map)).map((key) => ({ K: key, V: map[key]! })),
   ),
+}
+
+export function series(from: Numeric, to: Numeric, given: Numeric | undefined): Value[] {
+  const distance = Number(EXACT_OPERATORS['-'](to, from))
+  const step = given ?? (distance < 0 ? -1 : 1)
+  const length = Math.floor(distance / Number(step)) + 1
+  if (!(length >= 1 && length <= MAX_SERIES_LENGTH))
+    throw new SqlError(`a series must reach its end within ${MAX_SERIES_LENGTH} steps`)
+  return Array.from({ length }, (_, at) => seriesItem(from, step, at))
+}
+
+function seriesItem(from: Numeric, step: Numeric, index: number): Value {
+  return EXACT_OPERATORS['+'](from, EXACT_OPERATORS['*'](index, step)!)
 }
 
 function arrayJoin(format: (item: Value) => string): SqlFunction {

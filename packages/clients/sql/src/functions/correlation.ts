@@ -37,6 +37,10 @@ export const correlation: AggregateFactory = () => ({
   merge: (state, other) => merge(state as Comoments, other as Comoments),
   result: (state) => {
     const [count, , , xx, yy, xy] = state as Comoments
-    return count < 2 ? Number.NaN : xy / Math.sqrt(xx * yy)
+    if (count < 2 || xx <= 0 || yy <= 0) return Number.NaN
+    // One root is more precise than two, unless the product overflows or underflows.
+    const product = xx * yy
+    const scale = product > 1e-300 && product < Infinity ? Math.sqrt(product) : Math.sqrt(xx) * Math.sqrt(yy)
+    return Math.max(-1, Math.min(1, xy / scale))
   },
 })

@@ -65,3 +65,18 @@ export function define<const P extends readonly Param[]>(
 export function defineVariadic(returns: Returns, run: (...args: readonly Value[]) => Value): SqlFunction {
   return { params: ['any'], returns, run, isVariadic: true, acceptsNull: true }
 }
+
+/** An invalid pattern, unit or encoding would make every row null, so `check` refuses such a literal at plan time. */
+export function withLiteralCheck(
+  position: number,
+  check: (text: string) => unknown,
+  definition: SqlFunction,
+): SqlFunction {
+  return {
+    ...definition,
+    checkLiterals: (args) => {
+      const literal = args[position]
+      if (typeof literal === 'string') check(literal)
+    },
+  }
+}

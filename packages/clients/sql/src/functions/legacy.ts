@@ -3,14 +3,15 @@
  * changed function would split its groups, or retract values that it never added.
  */
 import { isObject } from '../plan/row.ts'
-import { arrayOf, DOUBLE, mapOf, STRING } from '../types/type.ts'
+import { arrayOf, DOUBLE, INTEGER, mapOf, STRING } from '../types/type.ts'
 import { encodingFunctions } from './bytes.ts'
+import { series } from './collections.ts'
 import { define, type Functions } from './define.ts'
 import { jsonText } from './json.ts'
 import { tryParse } from './json-functions.ts'
 import { mathFunctions } from './math.ts'
 import { urlDecode, urlPart } from './patterns.ts'
-import { joinStrings, split } from './strings.ts'
+import { joinStrings, position, split } from './strings.ts'
 import { asText } from './text.ts'
 
 /** The dialect of new queries. */
@@ -20,7 +21,9 @@ export const DIALECT = 2
 export const legacyFunctions: Functions = {
   ...encodingFunctions({ isLegacy: true }),
   array_join: define(['array', 'text?'], STRING, (items, by = ',') => joinStrings(items.map(asText), by)),
+  generate_series: define(['number', 'number', 'number?'], ([type]) => arrayOf(type!), series),
   geo_distance: { ...mathFunctions['geo_distance']!, acceptsNull: false },
+  instr: define(['text', 'text', 'number?', 'number?'], INTEGER, position),
   json_records: define(['any'], mapOf(STRING), (json) => {
     const value = tryParse(json)
     return isObject(value) ? Object.fromEntries(Object.entries(value).map(([key, one]) => [key, jsonText(one)])) : null

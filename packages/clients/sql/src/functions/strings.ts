@@ -39,7 +39,9 @@ export const stringFunctions: Functions = {
       return all.slice(start, count === undefined ? undefined : start + Math.max(0, Number(count))).join('')
     }),
   ),
-  instr: define(['text', 'text', 'number?', 'number?'], INTEGER, position),
+  instr: define(['text', 'text', 'number?', 'number?'], INTEGER, (text, part, start, occurrence = 1) =>
+    Number(occurrence) >= 1 ? position(text, part, start, occurrence) : 0,
+  ),
   lpad: withBytesOverload(
     define(['text', 'number', 'text'], STRING, (text, length, pad) => padString('padStart', text, length, pad)),
   ),
@@ -134,7 +136,7 @@ function padString(side: 'padStart' | 'padEnd', text: string, given: Numeric, pa
 }
 
 /** A negative start searches backwards from the end. 0 if the part does not occur. */
-function position(text: string, part: string, start: Numeric = 1, occurrence: Numeric = 1): number {
+export function position(text: string, part: string, start: Numeric = 1, occurrence: Numeric = 1): number {
   spendSearch(text, part)
   const isBackward = Number(start) < 0
   let at = isBackward ? text.length + Number(start) + 2 - part.length : Number(start) - 2

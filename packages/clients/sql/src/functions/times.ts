@@ -2,7 +2,7 @@ import { TimeZone } from '@ottla/base/dates'
 import { SqlError } from '../errors.ts'
 import { unitMs } from '../language/durations.ts'
 import { BIGINT, DATE, INTEGER, NUMBER, type SqlType, STRING, TIME, TIMESTAMP } from '../types/type.ts'
-import { define, type Functions, type SqlFunction } from './define.ts'
+import { define, type Functions, type SqlFunction, withLiteralCheck } from './define.ts'
 import { withSqlErrors } from './numbers.ts'
 import { DAY_MS, NANOS_PER_MS, Time } from './time.ts'
 import { datePattern, formatTime, parseWithPattern } from './time-patterns.ts'
@@ -10,21 +10,27 @@ import { datePattern, formatTime, parseWithPattern } from './time-patterns.ts'
 const kindOf = (type: SqlType): Time['kind'] => type.kind.toLowerCase() as Time['kind']
 const addMs = ({ nanos }: Time, ms: number): Time => new Time('timestamp', nanos + Time.ofMs(ms).nanos)
 
-const defineShift = (type: SqlType, sign: number): SqlFunction =>
-  define(['text', 'number', 'time'], type, (unit, count, time) => {
-    const ms = unitMs(unit)
-    if (ms === undefined)
-      throw new SqlError(`unknown time unit ${unit}. Use milliseconds, seconds, minutes, hours or days`)
-    return addMs(time, sign * Number(count) * ms).as(kindOf(type))
-  })
+function shiftUnitMs(unit: string): number {
+  const ms = unitMs(unit)
+  if (ms === undefined)
+    throw new SqlError(`unknown time unit ${unit}. Use milliseconds, seconds, minutes, hours or days`)
+  return ms
+}
 
-/** An unsupported pattern would make every row null, so the statement is refused instead. */
-const withPattern = (definition: SqlFunction): SqlFunction => ({
-  ...definition,
-  checkLiterals: ([, pattern]) => {
-    if (typeof pattern === 'string') datePattern(pattern)
-  },
-})
+const defineShift = (type: SqlType, sign: number): SqlFunction =>
+  withLiteralCheck(
+    0,
+    shiftUnitMs,
+    define(['text', 'number', 'time'], type, (unit, count, time) =>
+      addMs(time, sign * Number(count) * shiftUnitMs(unit)).as(kindOf(type)),
+    ),
+  )
+
+const withPattern = (definition: SqlFunction): SqlFunction => withLiteralCheck(1, datePattern, definition)
+
+/** For a function of a unit and up to two times. A trial run validates the unit. */
+const withUnit = (definition: SqlFunction): SqlFunction =>
+  withLiteralCheck(0, (unit) => definition.run(unit, Time.ofMs(0), Time.ofMs(0)), definition)
 
 const formatter = define(['time', 'text'], STRING, formatTime)
 const defineParser = (type: SqlType): SqlFunction =>
@@ -63,17 +69,21 @@ export const timeFunctions: Functions = {
     const localMs = withSqlErrors(() => TimeZone.of(to).toLocal(TimeZone.of(from).fromLocal(time.date.getTime())))
     return addMs(time, localMs - time.ms)
   }),
-  date_trunc: define(
-    ['text', 'time'],
-    ([, type]) => (type?.kind === 'DATE' || type?.kind === 'TIME' ? type : TIMESTAMP),
-    (unit, time) => truncate(unit.toLowerCase(), time.date).as(time.kind),
+  date_trunc: withUnit(
+    define(
+      ['text', 'time'],
+      ([, type]) => (type?.kind === 'DATE' || type?.kind === 'TIME' ? type : TIMESTAMP),
+      (unit, time) => truncate(unit.toLowerCase(), time.date).as(time.kind),
+    ),
   ),
-  date_part: define(['text', 'time'], NUMBER, datePart),
-  date_diff: define(['text', 'time', 'time'], BIGINT, (unit, from, to) => {
-    const ms = unitMs(unit)
-    if (ms === undefined) throw new SqlError(`date_diff does not know the unit '${unit}'. ${UNITS_HINT}`)
-    return Number((to.nanos - from.nanos) / (BigInt(ms) * NANOS_PER_MS))
-  }),
+  date_part: withUnit(define(['text', 'time'], NUMBER, datePart)),
+  date_diff: withUnit(
+    define(['text', 'time', 'time'], BIGINT, (unit, from, to) => {
+      const ms = unitMs(unit)
+      if (ms === undefined) throw new SqlError(`date_diff does not know the unit '${unit}'. ${UNITS_HINT}`)
+      return Number((to.nanos - from.nanos) / (BigInt(ms) * NANOS_PER_MS))
+    }),
+  ),
 }
 
 const UNITS_HINT = "Write for example 'second', 'minute', 'hour' or 'day'"

@@ -1,7 +1,7 @@
 import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
-import { cast, shortTextOf, textOf } from '../functions/casts.ts'
-import { functionNamed, functionNames } from '../functions/functions.ts'
+import { cast, checkCast, shortTextOf, textOf } from '../functions/casts.ts'
+import { functionNamed, unknownFunctionError } from '../functions/functions.ts'
 import { withSqlErrors } from '../functions/numbers.ts'
 import { Time } from '../functions/time.ts'
 import { chargeFor, spend, WorkLimitError } from '../functions/work.ts'
@@ -62,9 +62,23 @@ export function compileExpression<Input>(expression: Expression, resolver: Resol
   checkName(expression)
   const compile = (arg: Expression): CompiledExpression<Input> => compileExpression(arg, resolver)
   const given = expression.args.map(compile)
+  if (resolver.isTyped && !resolver.isLegacy) checkSpecialForm(expression, given)
   const args = resolver.isTyped && !resolver.isLegacy ? withImplicitCasts(expression, given, compile) : given
   const compiled = { isSampled: args.some((arg) => arg.isSampled), ...compileOperation(expression, args, resolver) }
   return containErrors(expression, compiled, resolver)
+}
+
+function checkSpecialForm(
+  { name, names = [], to, at }: CallExpression,
+  [first]: readonly CompiledExpression<never>[],
+): void {
+  if (name === 'cast' && !first!.isSampled) checkCast(first!.type, to!, at)
+  if (name !== 'struct') return
+  const seen = new Set<string>()
+  for (const field of names.map(declaredName)) {
+    if (seen.has(field)) throw new SqlError(`the struct has two fields called ${field}`, at)
+    seen.add(field)
+  }
 }
 
 function containErrors<Input>(
@@ -178,7 +192,5 @@ function checkName({ name, at }: CallExpression): void {
       at,
     )
   if (SPECIAL_FORMS.includes(name) || OPERATORS.includes(name) || functionNamed(name) !== undefined) return
-  const similar = [...functionNames, ...aggregateNames].filter((one) => one.startsWith(name.slice(0, 2)))
-  const advice = similar.length === 0 ? '' : ` Some are ${similar.join(', ')}.`
-  throw new SqlError(`there is no function ${name}.${advice} \`show functions\` lists all`, at)
+  throw unknownFunctionError(name, at)
 }

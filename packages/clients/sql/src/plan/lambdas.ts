@@ -64,7 +64,8 @@ export function compileLambdaCall<Input>(
     const state = commonType([first.type, lambda(last, [first.type, ...item]).type]) ?? ANY
     const { type, run } = lambda(last, [state, ...item])
     return compileOverItems(
-      type,
+      // Without items, the result is the initial state, so the type must cover that too.
+      resolver.isLegacy ? type : (commonType([state, type]) ?? type),
       (input, items) =>
         items.reduce((accumulator: Value, one) => run(input, [accumulator, ...one]), first.evaluate(input)),
       resolver.isLegacy ? undefined : first.evaluate,

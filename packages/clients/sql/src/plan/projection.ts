@@ -55,6 +55,7 @@ export function projection<Input>(
   { resolver, keys, expand }: ProjectionOptions<Input>,
 ): Projection<Input> {
   const nameOf = columnNamer(context)
+  const hasSyntheticKey = !resolver.isLegacy && keys.some(({ identities }) => identities.includes(ROW_KEY))
   const parts = items.map((item): Expansion<Input> => {
     if (isStar(item)) return item.struct === null ? expand(item) : fieldsOf(item.struct, resolver)
     const { expression } = item
@@ -64,7 +65,7 @@ export function projection<Input>(
         {
           ...typed,
           name: nameOf(item),
-          identity: identity(expression, context.scope),
+          identity: hasSyntheticKey && isRowKey(expression) ? ROW_KEY : identity(expression, context.scope),
           at: expression.at,
           text: expression.text,
         },
