@@ -220,6 +220,7 @@ export const stages: readonly Stage[] = [
   interop('sql/clients', 25, { requiredBy: SQL }),
   interop('sql/kills', 90, { requiredBy: SQL }),
   interop('sql/datasets', 40),
+  interop('sql/query-validation', 240),
   interop('sql/tutorials', 120),
   interop('storage/directories', 490, { relatedTo: BROKER }),
   interop('storage/disk-faults', 240, { requiredBy: BROKER }),

@@ -89,6 +89,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'sql/clients': ['npm-ksqldb', 'python-ksqldb'],
   'sql/datasets': ['npm-datasets'],
   'sql/kills': [],
+  'sql/query-validation': [],
   'sql/tutorials': [],
   'security/acls': ['kafka'],
   'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],

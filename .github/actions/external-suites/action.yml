@@ -1,5 +1,5 @@
 name: External suites
-description: Checks out the test suites of KafkaJS, Karapace and the ksqlDB tutorials, and installs their test runners.
+description: Checks out the test suites of KafkaJS, Karapace, ksqlDB and its tutorials, and installs their test runners.
 runs:
   using: composite
   steps:
@@ -21,6 +21,13 @@ runs:
         ref: 6225e7c1957911520391c7fe0e857138638714fe
         path: suites/kafka-tutorials
         persist-credentials: false
+    - uses: actions/checkout@v4
+      with:
+        repository: confluentinc/ksql
+        ref: 354e3d1c2d217dc846460ea757f62278586ec61a
+        path: suites/ksql
+        sparse-checkout: ksqldb-functional-tests/src/test/resources/query-validation-tests
+        persist-credentials: false
     - name: Move the suites out of the working tree, where the linters would check them
       shell: bash
       run: |
@@ -28,6 +35,7 @@ runs:
         {
           echo "KAFKAJS_CHECKOUT=$RUNNER_TEMP/suites/kafkajs"
           echo "KARAPACE_CHECKOUT=$RUNNER_TEMP/suites/karapace"
+          echo "KSQL_CHECKOUT=$RUNNER_TEMP/suites/ksql"
           echo "TUTORIALS_CHECKOUT=$RUNNER_TEMP/suites/kafka-tutorials"
           echo "PYTHON=$RUNNER_TEMP/suites/python/bin/python"
         } >> "$GITHUB_ENV"
