@@ -74,6 +74,11 @@ test('sources notice an offset that is ahead of the database, as after its resto
   await untilShown(worker, 'polled/status', 'ends before the offset 3')
   await postgres.sql('INSERT INTO ahead VALUES (2)')
   await untilShown(worker, 'polled/status', 'has new rows that were not sent')
+  await untilShown(worker, 'polled/offsets', '"reused_id":2')
+  await whileStopped(worker, 'polled', () => postgres.sql('INSERT INTO ahead VALUES (3), (4)'))
+  await untilShown(worker, 'polled/status', 'FAILED')
+  await whileStopped(worker, 'polled', () => worker.ask('DELETE', '/connectors/polled/offsets'))
+  await untilShown(worker, 'polled/offsets', '"incrementing":4')
 
   const names = { 'topic.prefix': 'ahead', 'slot.name': 'ahead', 'publication.name': 'ahead' }
   await create(worker, 'ahead', { ...postgres.changes, ...names, 'table.include.list': 'public.ahead' })

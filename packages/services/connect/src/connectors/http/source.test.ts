@@ -49,7 +49,9 @@ it('resumes after the stored offset, waits for a busy server, and fails if the s
 
 it('warns if the server ends before the stored offset', async () => {
   let ids = [1, 2, 3]
+  let rejectsOldOffsets = false
   const server = createServer(({ url }, response) => {
+    if (rejectsOldOffsets && url === '/2') response.statusCode = 410
     response.end(JSON.stringify(ids.filter((id) => id > Number(url!.slice(1))).map((id) => ({ id }))))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -77,4 +79,6 @@ it('warns if the server ends before the stored offset', async () => {
   expect([await statusAfterStart(), await statusAfterStart()]).toEqual([null, null])
   ids = [1, 2]
   expect(await statusAfterStart()).toContain('no longer has the item 3')
+  rejectsOldOffsets = true
+  expect(await statusAfterStart()).toMatch(/could not check .* item 3: .* 410/)
 })

@@ -63,8 +63,8 @@ export const httpSource: Connector = sourceConnector({
           }
         })
         if (records.length > 0) warning = null
-        else if (isNewConnection && previous !== null && (await endsAt(settings, previous, signal)))
-          warning = `the server no longer has the item ${offset}. That is harmless if it was deleted. Reset or lower the connector's offset if the server was restored, or new items will be skipped`
+        else if (isNewConnection && previous !== null)
+          warning = await checkForRestore(settings, previous, offset, signal)
         isNewConnection = false
         // Some servers also return the item with the offset of the request.
         yield settings['offset.field'] === ''
@@ -78,14 +78,20 @@ export const httpSource: Connector = sourceConnector({
   },
 })
 
-/** True if the server has no item after `offset`. A server may reject an old offset, which proves nothing. */
-async function endsAt(settings: Settings, offset: string, signal: AbortSignal): Promise<boolean> {
+/** Returns a warning unless the server still has an item after `previous`. It may reject an old offset for good. */
+async function checkForRestore(
+  settings: Settings,
+  previous: string,
+  offset: string,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const advice = "Reset or lower the connector's offset if the server was restored, or new items will be skipped"
   try {
-    return (await fetchItems(settings, offset, signal)).every(
-      (item) => textAt(item, settings['offset.field']) === offset,
-    )
-  } catch {
-    return false
+    const items = await fetchItems(settings, previous, signal)
+    if (items.some((item) => textAt(item, settings['offset.field']) !== previous)) return null
+    return `the server no longer has the item ${offset}. That is harmless if it was deleted. ${advice}`
+  } catch (error) {
+    return `could not check whether the server still has the item ${offset}: ${(error as Error).message}. ${advice}`
   }
 }
 

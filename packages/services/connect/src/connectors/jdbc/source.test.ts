@@ -136,10 +136,8 @@ it('chooses among the tables of several schemas', () => {
   expect(() => chosen({ 'catalog.pattern': 'other', 'table.whitelist': 'crop' })).toThrow('there is no table crop')
 })
 
-it.each([
-  ['is restored and reuses an id', 4, expect.stringContaining('not sent, such as "id" = 4')],
-  ['has only deleted its newest rows', 6, null],
-])('keeps running and reports its doubts if a table %s', async (_, nextId, finalStatus: unknown) => {
+/** Resumes at the offset 5 in a table that ends at 3, and inserts one of `ids` after each poll. */
+async function resumeBeyondEnd(ids: number[], offset: Fields = { incrementing: 5 }): Promise<(string | null)[]> {
   const { run, url } = database()
   run(GOODS)
   const props = {
@@ -150,11 +148,22 @@ it.each([
     'poll.interval.ms': '5',
   }
   const statuses: (string | null)[] = []
-  const ids = [nextId, 7, 8, 9]
-  await read(props, 3, { incrementing: 5 }, (status) => {
+  await read(props, 3, offset, (status) => {
     statuses.push(status)
     run(`INSERT INTO goods VALUES (${ids.shift()}, 'new')`)
   })
+  return statuses
+}
+
+it('warns and keeps running if a table has only deleted its newest rows', async () => {
+  const statuses = await resumeBeyondEnd([6, 7, 8])
   expect(statuses[0]).toContain('goods ends before the offset 5')
-  expect(statuses.at(-1)).toEqual(finalStatus)
+  expect(statuses.at(-1)).toBeNull()
+})
+
+it('stops if a table reuses an id, until the offset is lowered', async () => {
+  const message = /^goods has new rows that were not sent, from "id" = 4/
+  await expect(resumeBeyondEnd([4, 7, 8, 9])).rejects.toThrow(message)
+  await expect(resumeBeyondEnd([6, 7, 8], { incrementing: 5, reused_id: 4 })).rejects.toThrow(message)
+  await resumeBeyondEnd([4, 5, 6], { incrementing: 3, reused_id: 4 })
 })

@@ -3,6 +3,7 @@
 import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
 import { pause } from '../../timers.ts'
 import { type Database, openDatabase } from './database.ts'
+import { IdReuseError } from './id-reuse.ts'
 import { otherSourceSettings } from './other-settings.ts'
 import { backOffOrThrow, retryLimit } from './retry.ts'
 import { queryOf, sourceConfig, validateSourceConfig } from './source-config.ts'
@@ -39,6 +40,7 @@ export const jdbcSource: Connector = sourceConnector({
           const warnings = current.flatMap(({ warning }) => warning ?? []).slice(0, MAX_WARNINGS)
           context.reportRetry(current.length === 0 ? 'the settings match no table' : warnings.join('\n') || null)
         } catch (error) {
+          if (error instanceof IdReuseError) throw error
           isNewConnection = true
           if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped()))
             await backOffOrThrow(error, database, context, retriesLeft--)

@@ -1,5 +1,5 @@
 /** Polls one table, or the custom query, of a JDBC source. */
-import type { SourceContext, SourceRecord } from '../../connector.ts'
+import type { SourceContext, SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
@@ -7,7 +7,7 @@ import { microsOf } from '../debezium/times.ts'
 import { type Column, type Database, type ListedTable, type Page, quoteIdentifier } from './database.ts'
 import { IdReuseDetector } from './id-reuse.ts'
 import { queryOf, type sourceConfig } from './source-config.ts'
-import { type OffsetColumns, Position } from './source-position.ts'
+import { numberOf, type OffsetColumns, Position } from './source-position.ts'
 import { mappedColumns, namesOf } from './source-tables.ts'
 import { mappedColumn } from './source-values.ts'
 import { DatabaseZone } from './times.ts'
@@ -48,12 +48,17 @@ export class TableQuerier {
   }
 
   /** The rows that are new since the last call. */
-  async *read(isNewConnection: boolean): AsyncIterable<readonly SourceRecord[]> {
+  async *read(isNewConnection: boolean): AsyncIterable<readonly (SourceRecord | SourceProgress)[]> {
     const { config } = this.#context
     this.#position ??= await this.#start()
     const { lastId } = this.#position
     if (lastId !== null && (isNewConnection || Date.now() >= this.#nextIdCheckMs)) {
-      await this.#idReuse?.check(lastId, isNewConnection)
+      const reusedId = (await this.#idReuse?.check(lastId, isNewConnection)) ?? null
+      if (reusedId !== null) {
+        // The gap disappears as the table grows, so a restarted task could not find it again.
+        yield [{ source: this.#source, offset: { incrementing: numberOf(lastId), reused_id: numberOf(reusedId) } }]
+        throw this.#idReuse!.errorFor(reusedId)
+      }
       this.#nextIdCheckMs = Date.now() + config['table.poll.interval.ms']
     }
     const now = config.mode.includes('timestamp') ? await this.#now() : 0n
@@ -69,7 +74,11 @@ export class TableQuerier {
     // In the other modes, rows that are written after a restore have later timestamps, and are found.
     if (config.mode === 'incrementing')
       this.#idReuse = new IdReuseDetector(this.#database, this.#label, this.#fromClause, columns.id!.name)
-    return new Position(config, columns, this.#zone, this.#storedOffset())
+    const offset = this.#storedOffset()
+    const { reused_id: reusedId, incrementing = -Infinity } = (offset ?? {}) as Record<string, number | bigint>
+    if (this.#idReuse !== null && reusedId !== undefined && reusedId <= incrementing)
+      throw this.#idReuse.errorFor(String(reusedId))
+    return new Position(config, columns, this.#zone, offset)
   }
 
   async #now(): Promise<bigint> {
