@@ -60,7 +60,6 @@ export async function restore(
       to,
       observedEpoch: leaderEpoch,
     })
-    if (table !== undefined) stores.get(names[at]!)!.load?.()
   }
   // Exclude trailing transaction markers, so that standby offsets are comparable with those of the active task.
   const next = new Map(

@@ -320,7 +320,6 @@ export class Task {
       name,
       builder.create(this.codecs.of(topic, this.#guard), log, table ?? inMemory(), cache, watermark),
     )
-    if (table !== undefined && onStateChange) this.stores.get(name)!.reportMemoryTo?.(onStateChange)
   }
 
   #addStep(node: TopologyNode): void {

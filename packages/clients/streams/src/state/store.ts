@@ -8,10 +8,6 @@ import type { CodecOf } from './store-codec.ts'
 import type { Table } from './table.ts'
 
 export interface StateStore {
-  /** @internal Reads the table into memory. Only a store that needs all its state there has this function. */
-  load?(): void
-  /** @internal Reports changes in the memory that the store needs although its table is on disk, in bytes. */
-  reportMemoryTo?(onChange: (bytes: number) => void): void
   /** @internal Applies a record of the changelog. */
   restore(record: RawRecord): void
   /** @internal Locates the serialized key and values in a changelog record. By default they start at byte 0. */

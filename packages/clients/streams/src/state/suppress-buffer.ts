@@ -1,44 +1,44 @@
-import { Heap } from '@ottla/base'
 import type { Change } from '../dsl/table-steps.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { type BufferedValue, decodeBuffered, encodeBuffered, flattenHeaders } from './buffered-value.ts'
 import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { KEY_UPPER_BOUND, type Table } from './table.ts'
-
-interface Entry {
-  readonly id: string
-  readonly time: number
-}
+import { afterPrefix, NO_BYTES, PersistentNumber, type Table, TIME_LENGTH, timeId } from './table.ts'
 
 /** Java marks records in this format with a header. */
 const VERSION_HEADERS = { v: Buffer.from([3]) }
 
-/** The estimated heap overhead of a buffered result. */
-const ENTRY_OVERHEAD_BYTES = 500
+/** The key prefixes of the table's two kinds of row: results by key, and an index by due time and key. */
+const RESULT = 'r'
+const DUE = 'd'
 
-/** Buffers each key's latest result until it is due. Entries are in memory, as in Java, and mirrored in the table. */
+/** Buffers each key's latest result until it is due. Unlike Java's buffer, it is on disk if the other stores are. */
 export class SuppressBuffer<K, V> implements StateStore {
-  readonly #values = new Map<string, BufferedValue>()
-  /** May contain stale entries for deleted or rescheduled keys. */
-  readonly #dueQueue = new Heap<Entry>((a, b) => a.time < b.time || (a.time === b.time && a.id < b.id))
-  /** The size of all results, as Java counts it. */
-  bytes = 0
   readonly #dirtyKeys = new Set<string>()
+  readonly #size: PersistentNumber
+  readonly #bytes: PersistentNumber
+  /** A lower bound on the due times, which saves a scan for most records. */
+  #minTime = -Infinity
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
   readonly #table: Table
-  #onMemoryChange: ((bytes: number) => void) | undefined
 
   constructor(serdes: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#table = table
     this.#codec = codecOf(serdes)
     this.#log = log
+    this.#size = new PersistentNumber(table, 'size', 0)
+    this.#bytes = new PersistentNumber(table, 'bytes', 0)
   }
 
   get size(): number {
-    return this.#values.size
+    return this.#size.value
+  }
+
+  /** The size of all results, as Java counts it. */
+  get bytes(): number {
+    return this.#bytes.value
   }
 
   /** Buffers a result. It replaces an earlier result for the key, but keeps that result's due time. */
@@ -47,28 +47,33 @@ export class SuppressBuffer<K, V> implements StateStore {
     const id = this.#codec.encodeKey(key).toString('latin1')
     const oldValue = this.#codec.encodeValue(change.oldValue)
     const newValue = this.#codec.encodeValue(change.newValue)
-    const waiting = this.#values.get(id)
+    const waiting = this.#get(id)
     const prior = waiting === undefined ? oldValue : waiting.prior
     // Without the input record itself, which would need more memory than the result.
     const position = { topic: origin.topic, partition: origin.partition, offset: origin.offset }
-    this.#set(id, { time: waiting?.time ?? time, timestamp, headers, origin: position, prior, oldValue, newValue })
+    const value = { time: waiting?.time ?? time, timestamp, headers, origin: position, prior, oldValue, newValue }
+    this.#index(id, waiting, value)
+    this.#table.set(RESULT + id, encodeBuffered(value), 0)
     this.#dirtyKeys.add(id)
   }
 
   /** Removes results as long as `isDue` returns true for the time of the next one. The earliest comes first. */
   *takeWhile(isDue: (time: number) => boolean): Generator<StreamRecord<K, Change<V>>> {
-    for (let next = this.#dueQueue.peek(); next !== undefined && isDue(next.time); next = this.#dueQueue.peek()) {
-      this.#dueQueue.pop()
-      const value = this.#values.get(next.id)
-      if (value?.time !== next.time) continue
-      this.#delete(next.id)
-      this.#dirtyKeys.add(next.id)
+    if (!isDue(this.#minTime)) return
+    for (const row of this.#table.range(DUE + timeId(this.#minTime), afterPrefix(DUE))) {
+      this.#minTime = row.timestamp
+      if (!isDue(row.timestamp)) return
+      const id = row.id.slice(DUE.length + TIME_LENGTH)
+      const value = this.#get(id)!
+      this.#index(id, value, undefined)
+      this.#table.set(RESULT + id, null, 0)
+      this.#dirtyKeys.add(id)
       const { timestamp, headers, origin } = value
       const change = {
         newValue: this.#codec.decodeValue(value.newValue),
         oldValue: this.#codec.decodeValue(value.oldValue),
       }
-      const key = this.#codec.decodeKey(Buffer.from(next.id, 'latin1'))
+      const key = this.#codec.decodeKey(Buffer.from(id, 'latin1'))
       yield { key, value: change, timestamp, headers, origin }
     }
   }
@@ -76,21 +81,10 @@ export class SuppressBuffer<K, V> implements StateStore {
   /** Results buffered and emitted between two commits never write their value to the changelog. */
   flush(): void {
     for (const id of this.#dirtyKeys) {
-      const value = this.#values.get(id)
-      const key = Buffer.from(id, 'latin1')
-      const bytes = value === undefined ? null : encodeBuffered(value)
-      this.#table.set(id, bytes, 0)
-      this.#log(key, bytes, null, bytes === null ? undefined : VERSION_HEADERS)
+      const bytes = this.#table.get(RESULT + id)?.value ?? null
+      this.#log(Buffer.from(id, 'latin1'), bytes, null, bytes === null ? undefined : VERSION_HEADERS)
     }
     this.#dirtyKeys.clear()
-  }
-
-  reportMemoryTo(onChange: (bytes: number) => void): void {
-    this.#onMemoryChange = onChange
-  }
-
-  load(): void {
-    for (const { id, value } of this.#table.range('', KEY_UPPER_BOUND)) this.#set(id, decodeBuffered(value))
   }
 
   serializedIn({ key, value }: RawRecord): Serialized {
@@ -101,27 +95,24 @@ export class SuppressBuffer<K, V> implements StateStore {
   restore({ key, value }: RawRecord): void {
     if (key === null) return
     const id = key.toString('latin1')
-    this.#table.set(id, value, 0)
-    if (value === null) this.#delete(id)
-    else this.#set(id, decodeBuffered(Buffer.from(value)))
+    this.#index(id, this.#get(id), value === null ? undefined : decodeBuffered(value))
+    this.#table.set(RESULT + id, value, 0)
   }
 
-  #set(id: string, value: BufferedValue): void {
-    if (this.#values.get(id)?.time !== value.time) this.#dueQueue.push({ id, time: value.time })
-    this.#delete(id)
-    this.#values.set(id, value)
-    const size = sizeOf(id, value)
-    this.bytes += size
-    this.#onMemoryChange?.(size + ENTRY_OVERHEAD_BYTES)
+  #get(id: string): BufferedValue | undefined {
+    const stored = this.#table.get(RESULT + id)
+    return stored === null ? undefined : decodeBuffered(stored.value)
   }
 
-  #delete(id: string): void {
-    const old = this.#values.get(id)
-    if (old === undefined) return
-    const size = sizeOf(id, old)
-    this.bytes -= size
-    this.#onMemoryChange?.(-size - ENTRY_OVERHEAD_BYTES)
-    this.#values.delete(id)
+  /** Updates the index and the totals for a result that is added, replaced or removed. */
+  #index(id: string, old: BufferedValue | undefined, value: BufferedValue | undefined): void {
+    this.#size.value += (value ? 1 : 0) - (old ? 1 : 0)
+    this.#bytes.value += (value ? sizeOf(id, value) : 0) - (old ? sizeOf(id, old) : 0)
+    if (old?.time === value?.time) return
+    if (old !== undefined) this.#table.set(DUE + timeId(old.time) + id, null, 0)
+    if (value === undefined) return
+    this.#table.set(DUE + timeId(value.time) + id, NO_BYTES, value.time)
+    this.#minTime = Math.min(this.#minTime, value.time)
   }
 }
 
@@ -136,6 +127,7 @@ function sizeOf(id: string, { prior, oldValue, newValue, headers, origin }: Buff
 export function suppressBuffer<K, V>(name: string, serdes: KeyValueSerdes<K, V>): StoreBuilder<SuppressBuffer<K, V>> {
   return {
     name,
+    layout: 'suppress',
     topicConfigs: { 'cleanup.policy': 'compact' },
     create: (codecOf, log, table) => new SuppressBuffer(serdes, codecOf, log, table),
   }

@@ -44,19 +44,25 @@ it('keeps state beyond the memory limit, reuses it after a restart, and deletes 
   await expect.poll(() => databasesIn(stateDir), SOON).toEqual([])
 }, 90_000)
 
-it.each([
-  ['max.state.disk.bytes', { stateDiskBytes: 1_500_000 }, large()],
-  ['max.state.bytes', { stateBytes: 200_000 }, large('window tumbling (size 1 day, grace period 1 day)', 'emit final')],
-])('fails only the query that exceeds %s', { timeout: 90_000 }, async (setting, limits, statement) => {
+it('keeps the results that wait for emit final on disk', async () => {
+  const { sql } = await setUp({}, { stateDir: newStateDir(), limits: { stateBytes: 200_000 } })
+  await sql.execute(
+    ORDERS + large('window tumbling (size 1 day, grace period 1 day)', 'emit final') + inserts(...REGIONS),
+  )
+  await sql.caughtUp()
+  expect(await queriesOf(sql)).toMatchObject([{ error: null }])
+}, 90_000)
+
+it('fails only the query that exceeds its disk limit', { timeout: 90_000 }, async () => {
   const stateDir = newStateDir()
-  const { sql } = await setUp({}, { stateDir, limits })
-  await sql.execute(ORDERS + SALES + statement + inserts(...REGIONS))
-  const expected = [{ error: null }, { error: expect.stringContaining(setting) as string }]
+  const { sql } = await setUp({}, { stateDir, limits: { stateDiskBytes: 1_500_000 } })
+  await sql.execute(ORDERS + SALES + large() + inserts(...REGIONS))
+  const expected = [{ error: null }, { error: expect.stringContaining('max.state.disk.bytes') as string }]
   await expect.poll(() => queriesOf(sql), SOON).toMatchObject(expected)
   await sql.execute(inserts('new'))
   await expect.poll(() => rowsOf(sql, 'select * from sales'), SOON).toHaveLength(REGIONS.length + 1)
   expect(await queriesOf(sql)).toMatchObject(expected)
-  expect(databasesIn(stateDir)).toHaveLength(setting === 'max.state.bytes' ? 2 : 1)
+  expect(databasesIn(stateDir)).toHaveLength(1)
 })
 
 it('takes over from a standby replica without reading the changelog again', async () => {
