@@ -1,5 +1,8 @@
-import type { ConsumerRecord, Kafka } from '@ottla/client'
+import { type ConsumerRecord, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { onTestFinished } from 'vitest'
 import { rowsOf } from './catalog/inspect.ts'
 import { parseScript } from './language/statements.ts'
 import type { JsonObject } from './plan/row.ts'
@@ -30,6 +33,22 @@ export class Script extends Session {
     await this.caughtUp()
     return rows
   }
+}
+
+/** Starts a cluster and a script that end with the test. Retention is off, because tests use old timestamps. */
+export async function startScript(
+  partitionsByTopic: Record<string, number>,
+): Promise<{ kafka: Kafka; script: Script }> {
+  const topics = Object.entries(partitionsByTopic).map(([name, partitions]) => ({ name, partitions }))
+  const server = await startKafka({ topics, config: { 'log.retention.ms': '-1' } })
+  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })
+  onTestFinished(async () => {
+    await script.close()
+    await kafka.close()
+    await server.stop()
+  })
+  return { kafka, script }
 }
 
 export async function recordsOf(kafka: Kafka, topic: string): Promise<ConsumerRecord[]> {

@@ -60,6 +60,8 @@ export {
 export { type OffsetResetPolicy, type Partitioner, type TopicNameExtractor, Topology } from './topology/topology.ts'
 /** @internal */
 export { Idleness } from './watermarks/idleness.ts'
+/** @internal */
+export type { Upstream, UpstreamApplication } from './watermarks/upstream.ts'
 export {
   type EmitStrategy,
   JoinWindows,

@@ -337,7 +337,7 @@ async function ensureTopic(
   await writerFor(source, registry)
 }
 
-async function describeTopicConfigs(
+export async function describeTopicConfigs(
   topic: string,
   { kafka }: Pick<Environment, 'kafka'>,
 ): Promise<Record<string, string | null | undefined>> {

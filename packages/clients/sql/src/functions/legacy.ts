@@ -14,8 +14,11 @@ import { urlDecode, urlPart } from './patterns.ts'
 import { joinStrings, position, split } from './strings.ts'
 import { asText } from './text.ts'
 
-/** The dialect of new queries. */
-export const DIALECT = 2
+/**
+ * The dialect of new queries. Dialect 3 has the functions of dialect 2, but stores and partitions its state
+ * differently.
+ */
+export const DIALECT = 3
 
 /** The functions that differ in dialect 1, which also has no overloads. */
 export const legacyFunctions: Functions = {

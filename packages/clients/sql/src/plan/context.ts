@@ -8,6 +8,7 @@ import { coerce } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
 import type { Resolver } from './evaluate.ts'
 import type { CompiledExpression } from './fields.ts'
+import type { KeyPartitioner } from './partitioning.ts'
 import type { Row, Rows } from './row.ts'
 import type { Scope } from './scope.ts'
 
@@ -21,6 +22,9 @@ export interface Context {
   /** See `PlanOptions`. */
   readonly firstVersionTime?: ((at: number) => number | Promise<number>) | undefined
   readonly onAggregate?: ((call: Expression) => void) | undefined
+  readonly dialect: number
+  /** Set if state with the key of the only source can stay in that source's partitions. */
+  readonly sourcePartitioner?: KeyPartitioner | undefined
   readonly builder: StreamsBuilder
   readonly scope: Scope
   readonly resolver: Resolver<Rows>

@@ -19,7 +19,8 @@ import { isNumeric, type SqlType } from '../types/type.ts'
 import { type Context, type KeyPart, keyValues, nullOnError, RESULTS_STORE, withRowBudget } from './context.ts'
 import { compileExpression, condition } from './evaluate.ts'
 import { type Contribution, type Group, Grouping, type GroupState } from './group.ts'
-import type { Relation } from './join.ts'
+import { keysOf, type Relation } from './join.ts'
+import { type KeyPartitioner, repartition } from './partitioning.ts'
 import { type Projection, projection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
 
@@ -29,6 +30,8 @@ export interface PlanOutput extends Omit<Projection<never>, 'row'> {
   readonly results: KStream<string, Result>
   /** Converts a stored value to a result. null if the query has no result store. */
   readonly stored: ((value: unknown, window?: Window) => Result) | null
+  /** Locates a key in the result store. Default: the hash of the topology key. */
+  readonly partitioner?: KeyPartitioner | undefined
 }
 
 /** Computes a row for each group. As in ksqlDB, a row whose `group by` has a null belongs to no group. */
@@ -75,9 +78,10 @@ export function planAggregation(
   const initial = (): GroupState => grouping.initial()
   const contribution = (rows: Rows): Contribution =>
     withRowBudget(context, () => grouping.contribution(rows), { values: [null], args: [] })
+  const partitioner = 'stream' in relation && isSourceKey(keys, context) ? context.sourcePartitioner : undefined
   const table = (states: KTable<string, GroupState>): PlanOutput => {
     const results = states.toStream().flatMap((key, state) => resultsOf(key, state), { name: 'select' })
-    return { ...columns, results, stored }
+    return { ...columns, results, stored, partitioner }
   }
   if ('table' in relation) {
     const groups = relation.table
@@ -86,10 +90,7 @@ export function planAggregation(
       .groupBy((_key, one) => [keyOf(one.values), one], { name: 'groups' })
     return table(groups.aggregate(initial, change('add'), change('remove'), { store: RESULTS_STORE }))
   }
-  const groups = relation.stream
-    .mapValues(contribution, { name: 'group' })
-    .filter(hasGroup, { name: 'has-group' })
-    .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
+  const groups = groupStream(relation.stream.mapValues(contribution, { name: 'group' }), partitioner)
   const auxiliary = grouping.needsSets ? distinctStore(window) : undefined
   if (window === null) return table(groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, auxiliary }))
   const graceMs = graceOf(window, emit, context)
@@ -97,7 +98,21 @@ export function planAggregation(
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
-  return { ...columns, results, stored }
+  return { ...columns, results, stored, partitioner }
+}
+
+function groupStream(
+  contributions: KStream<string, Contribution>,
+  partitioner: KeyPartitioner | undefined,
+): KGroupedStream<string, Contribution> {
+  const keyed = contributions
+    .filter(hasGroup, { name: 'has-group' })
+    .selectKey((_key, one) => keyOf(one.values), { name: 'groups' })
+  return (partitioner ? repartition(keyed, 'groups', partitioner) : keyed).groupByKey({ name: 'groups' })
+}
+
+function isSourceKey(keys: readonly KeyPart[], { scope }: Context): boolean {
+  return keys.length === 1 && keys[0]!.identities[0] === keysOf(0, scope)[0]?.identities[0]
 }
 
 const hasGroup = (_key: string, { values }: Contribution): boolean => !values.includes(null)

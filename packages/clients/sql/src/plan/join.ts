@@ -7,7 +7,7 @@ import type { Expression, Join } from '../language/syntax.ts'
 import { commonType, typeText } from '../types/type.ts'
 import { type Context, identity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression } from './evaluate.ts'
-import { currentRows, newestRows } from './join-table.ts'
+import { currentRows, indexedRows, newestRows } from './join-table.ts'
 import { implicitName } from './projection.ts'
 import type { Row, Rows } from './row.ts'
 import { columnIdentity, type Scope } from './scope.ts'
@@ -93,7 +93,8 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
   if (source.kind === 'stream' && isTyped(source))
     refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
   if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
-  const toTable = source.kind === 'table' && !isOnKey ? currentRows : newestRows
+  const byColumn = firstVersionTime !== undefined && context.dialect >= 3 ? indexedRows : currentRows
+  const toTable = source.kind === 'table' && !isOnKey ? byColumn : newestRows
   const table = toTable(read(at), rightKey, name, firstVersionTime !== undefined)
   const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, at, context))
   return { relation: { stream }, keys: [key] }

@@ -3,6 +3,7 @@ import { type KStream, keyValueStore, type Processor, StreamsBuilder, StreamsErr
 import { type Source, valueColumns } from '../catalog/source.ts'
 import { type ProblemListener, SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
+import { DIALECT } from '../functions/legacy.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import { WorkLimitError, withStepLimit } from '../functions/work.ts'
 import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
@@ -22,6 +23,7 @@ import { planExplode } from './explode.ts'
 import { hasAggregate } from './group.ts'
 import { type PlanOutput, planAggregation } from './grouped-query.ts'
 import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation, resolverWithKeys } from './join.ts'
+import { repartition, sourcePartitioner } from './partitioning.ts'
 import { allColumns, implicitName, projection } from './projection.ts'
 import type { Result, Row, Rows } from './row.ts'
 import { columnIdentity, Scope } from './scope.ts'
@@ -83,7 +85,7 @@ function rowResolver(scope: Scope, { dialect, now, onProblem }: PlanOptions): Re
 }
 
 function plan(parsed: Select, options: PlanOptions): QueryPlan {
-  const { sources, read, onProblem, onSteps, lifetime, firstVersionTime } = options
+  const { sources, read, onProblem, onSteps, lifetime, firstVersionTime, dialect = DIALECT } = options
   const scope = new Scope(parsed, sources)
   const select = scope.isTyped ? parsed : withWindowStart(parsed)
   const builder = new StreamsBuilder({ value: typedJson })
@@ -91,6 +93,9 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   const resolver = rowResolver(scope, options)
   const isBatch = lifetime === 'ends' && select.emit === null
   const base: Context = {
+    dialect,
+    sourcePartitioner:
+      lifetime === 'persistent' && dialect >= 3 && sources.length === 1 ? sourcePartitioner(sources[0]!) : undefined,
     builder,
     scope,
     resolver,
@@ -180,7 +185,9 @@ function planStateless(select: Select, keys: readonly KeyPart[], context: Contex
     return [isStored ? keyText(Buffer.from(result.id ?? '', 'latin1')) : (result.id ?? ''), result]
   }
   const results = context.read(0).flatMap((_key, row) => resultsFor(row).map(keyFor), { name: 'select' })
-  return { ...columns, ...(isStored ? materialize(results.repartition({ name: 'rows' })) : { results, stored: null }) }
+  if (!isStored) return { ...columns, results, stored: null }
+  const partitioner = context.sourcePartitioner
+  return { ...columns, ...materialize(repartition(results, 'rows', partitioner)), partitioner }
 }
 
 function toKeyValue(result: Result): [string, Result] {

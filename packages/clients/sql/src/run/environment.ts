@@ -3,7 +3,7 @@ import { SQL_PREFIX } from '@ottla/base/system-topics'
 import type { Kafka, Producer } from '@ottla/client'
 import type { ResponseBudget } from '@ottla/client/internal'
 import type { Mask, RegistryClient } from '@ottla/schema'
-import type { PersistentQuery } from '../catalog/catalog.ts'
+import type { Catalog, PersistentQuery } from '../catalog/catalog.ts'
 import { type ProblemListener, SqlError } from '../errors.ts'
 import type { Start, Statement } from '../language/syntax.ts'
 import { boundsOf, historyOf } from './history.ts'
@@ -28,6 +28,8 @@ export interface Environment {
   readonly idleTimeoutMs?: number | undefined
   /** Streams join the current rows of tables, instead of those that were valid at each record's time. */
   readonly joinsCurrentRows?: boolean
+  /** Lets a persistent query wait for the queries that fill its sources. */
+  readonly currentCatalog?: () => Catalog
   /** The user's share of a process that serves several users. */
   readonly cpu?: CpuQuota | undefined
   /** @internal The user's memory for fetch responses in such a process. */

@@ -1,25 +1,15 @@
 import { sleep } from '@ottla/base'
-import { Kafka } from '@ottla/client'
-import { RegistryClient } from '@ottla/schema'
-import { startKafka } from '@ottla/testing'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { parse } from '../language/statements.ts'
 import type { JsonObject } from '../plan/row.ts'
-import { recordsOf, Script } from '../script.test-support.ts'
+import { recordsOf, startScript } from '../script.test-support.ts'
 
 const DAY_MS = 86_400_000
 const daily = (grace = ''): string =>
   `select k, count(*) as n from events window tumbling (size 1 day${grace}) group by k`
 
 async function setUp() {
-  const server = await startKafka({ topics: [{ name: 'events', partitions: 3 }, 'names'] })
-  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
-  const script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })
-  onTestFinished(async () => {
-    await script.close()
-    await kafka.close()
-    await server.stop()
-  })
+  const { kafka, script } = await startScript({ events: 3, names: 1 })
   await script.run(
     "create stream events (k string, ts bigint) with (kafka_topic = 'events', format = 'json', timestamp = 'ts')",
   )
@@ -115,4 +105,13 @@ it('gives an idle stream time to resume before the versions of its table expire'
   await send(0, 1)
   await script.caughtUp()
   expect(await valuesOf('NAMED')).toEqual(['{"NAME":"1"}'])
+})
+
+it('commits a watermark that closes a window without emitting a row', async () => {
+  const { script, send, valuesOf } = await setUp()
+  await send(0, 1, 5)
+  await script.run(
+    `set 'ottla.idle.timeout.ms' = '1000'; create table counts as ${daily()} having count(*) > 1 emit final`,
+  )
+  expect(await valuesOf('COUNTS')).toEqual([])
 })

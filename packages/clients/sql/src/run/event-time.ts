@@ -11,6 +11,14 @@ export function usesEventTime({ window, joins }: Select, sources: readonly Sourc
   return window !== null || (joins.length > 0 && sources[0]!.kind === 'stream')
 }
 
+/** True if a topic serves only as the table of a stream-table join. */
+export function isOnlyLookedUp(topic: string, { joins }: Select, sources: readonly Source[]): boolean {
+  return (
+    sources[0]!.kind === 'stream' &&
+    sources.every((source, at) => source.topic !== topic || joins[at - 1]?.within === null)
+  )
+}
+
 /** True if some results are emitted only when the watermark passes them. */
 export function waitsForWatermark({ emit, joins }: Select): boolean {
   return emit === 'final' || joins.some(({ type, within }) => type !== 'inner' && typeof within?.graceMs === 'number')

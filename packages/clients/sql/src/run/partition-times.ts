@@ -16,27 +16,33 @@ export class PartitionTimes {
   readonly #idleness: Idleness
   #waitedMs = 0
   #idleWatermark = -1
+  readonly #idleTimeoutMs: number
+  #idleMs = 0
+  /** If a query has interleaved the input, its times count only once they are a whole idle timeout old. */
+  #ceiling: number
 
-  constructor(idleTimeoutMs: number) {
+  constructor(idleTimeoutMs: number, isInterleaved: boolean) {
+    this.#idleTimeoutMs = idleTimeoutMs
+    this.#ceiling = isInterleaved ? -1 : Infinity
     this.#idleness = new Idleness(idleTimeoutMs)
   }
 
   /** The watermark while more records can arrive in any partition. */
   get watermark(): number {
-    return Math.max(this.#idleWatermark, Math.min(...this.#partitions.map(({ time }) => time)))
+    return Math.max(this.#idleWatermark, Math.min(this.#ceiling, ...this.#partitions.map(({ time }) => time)))
   }
 
   /** The watermark of a query that reads only the existing records. */
   get historyWatermark(): number {
-    return Math.min(this.newest, ...this.#partitions.filter(({ hasHistory }) => hasHistory).map(({ time }) => time))
+    return Math.min(
+      this.#ceiling,
+      this.newest,
+      ...this.#partitions.filter(({ hasHistory }) => hasHistory).map(({ time }) => time),
+    )
   }
 
   get newest(): number {
     return Math.max(...this.#partitions.map(({ time }) => time))
-  }
-
-  get isIdle(): boolean {
-    return this.#partitions.every((partition) => this.#idleness.isIdle(partition))
   }
 
   addSource(at: number, history: readonly PartitionRange[]): void {
@@ -51,17 +57,24 @@ export class PartitionTimes {
     const state = partitions.get(partition)!
     state.time = Math.max(state.time, time)
     state.quietMs = 0
+    this.#idleMs = 0
     state.hasHistory = offset + 1 < state.historyEnd
-    return state.time
+    return Math.min(this.#ceiling, state.time)
   }
 
   /**
    * Only time spent waiting for records counts as idle, or a slow reader would make every partition idle (FLIP-471).
+   * Returns true each time that all partitions have been silent for another timeout.
    */
-  addWaitingTime(ms: number): void {
+  addWaitingTime(ms: number): boolean {
     this.#waitedMs += ms
     for (const state of this.#partitions) state.quietMs += ms
     this.#idleWatermark = this.#idleness.update(this.#partitions, this.#waitedMs)
+    this.#ceiling = Math.max(this.#ceiling, this.#idleness.settle(this.newest, this.#waitedMs))
+    this.#idleMs += ms
+    if (this.#idleMs < this.#idleTimeoutMs) return false
+    this.#idleMs = 0
+    return true
   }
 
   get #partitions(): PartitionState[] {

@@ -12,6 +12,7 @@ import type { Result, Row } from '../plan/row.ts'
 import { applicationIdOf, type Environment } from './environment.ts'
 import { defaultIdleTimeoutMs, describeLateRecord, usesEventTime, waitsForWatermark } from './event-time.ts'
 import { type QueryTopology, topologyOf } from './topology.ts'
+import { upstreamOf } from './upstream.ts'
 
 export type StreamsOptions = Omit<KafkaStreamsOptions, 'kafka' | 'applicationId' | 'watermarks'>
 
@@ -35,13 +36,9 @@ export class RunningQuery {
     return new RunningQuery(query, environment, await topologyOf(query, environment), options)
   }
 
-  private constructor(
-    query: PersistentQuery,
-    { kafka, onProblem }: Environment,
-    parts: QueryTopology,
-    options: StreamsOptions,
-  ) {
+  private constructor(query: PersistentQuery, environment: Environment, parts: QueryTopology, options: StreamsOptions) {
     const { applicationId, sources, commitIntervalMs, cacheBytes } = query
+    const { kafka, onProblem } = environment
     const { select, topology } = parts
     this.query = query
     this.#topology = parts
@@ -56,7 +53,9 @@ export class RunningQuery {
       kafka,
       applicationId,
       isPaused: query.isPaused === true,
-      watermarks: usesEventTime(select, sources) ? { idleTimeoutMs } : undefined,
+      watermarks: usesEventTime(select, sources)
+        ? { idleTimeoutMs, upstream: upstreamOf(query, environment) }
+        : undefined,
       onLateRecord: (_record, reason) => onProblem(describeLateRecord(reason), 'late'),
       mayProcess: () => {
         parts.steps.reset()

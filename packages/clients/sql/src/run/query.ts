@@ -23,6 +23,7 @@ import {
   firstVersionTimes,
   hasEventTime,
   hasGracePeriod,
+  isOnlyLookedUp,
   usesEventTime,
 } from './event-time.ts'
 import { historyOf } from './history.ts'
@@ -33,8 +34,10 @@ import { PartitionTimes } from './partition-times.ts'
 import { RecordSteps, TooManyRows } from './record-steps.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
+import { tablesFirst } from './tables-first.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerger } from './timestamp-merger.ts'
+import { isInterleaved } from './upstream.ts'
 
 const IDLE_CHECK_INTERVAL_MS = 250
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
@@ -137,7 +140,16 @@ export class Query {
     )
     // As in ksqlDB, the limit of a push query counts its changes.
     const emitsChangelog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
-    return new Query(plan, inputs, environment, { ends, isLog: emitsChangelog, onMemory, work })
+    const interleaved = await Promise.all(
+      inputs.sources.map(({ topic }) => isInterleaved(topic, catalog, environment.kafka)),
+    )
+    return new Query(plan, inputs, environment, {
+      ends,
+      isLog: emitsChangelog,
+      onMemory,
+      work,
+      isInterleaved: interleaved.includes(true),
+    })
   }
 
   private constructor(
@@ -149,7 +161,8 @@ export class Query {
       isLog: emitsChangelog,
       onMemory,
       work,
-    }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: RecordSteps },
+      isInterleaved,
+    }: { isInterleaved: boolean; ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: RecordSteps },
   ) {
     const { select, kind, columns, builder, results } = plan
     this.select = select
@@ -164,7 +177,9 @@ export class Query {
     this.#inputs = inputs
     results.forEach((key, result) => this.#collectResult(key, result), { name: 'result' })
     const hasWatermarks = usesEventTime(select, inputs.sources)
-    this.#times = hasWatermarks ? new PartitionTimes(environment.idleTimeoutMs ?? defaultIdleTimeoutMs(select)) : null
+    this.#times = hasWatermarks
+      ? new PartitionTimes(environment.idleTimeoutMs ?? defaultIdleTimeoutMs(select), isInterleaved)
+      : null
     this.#dropsLateRecords = !ends || hasGracePeriod(select)
     this.#topology = new LocalTopology(builder.build(), {
       hasWatermarks,
@@ -254,15 +269,16 @@ export class Query {
         await sleep(kafka.engine.world.clock, IDLE_CHECK_INTERVAL_MS, signal)
         if (signal.aborted) return
         await mutex.runExclusive(() => {
-          times.addWaitingTime(IDLE_CHECK_INTERVAL_MS)
-          if (times.isIdle) this.#topology.releaseHistory()
+          if (times.addWaitingTime(IDLE_CHECK_INTERVAL_MS)) this.#topology.releaseHistory()
           return this.#process([], sourceIndexes, view, true)
         })
       }
     }
     const process = (records: readonly ConsumerRecord[]) =>
       mutex.runExclusive(() => this.#process(records, sourceIndexes, view, true))
-    const work = [readRanges(kafka, ranges, process, { ...options, signal })]
+    const readOptions = { ...options, signal }
+    const tables = ranges.filter(({ topic }) => isOnlyLookedUp(topic, this.select, this.#inputs.sources))
+    const work = [readRanges(kafka, ranges, tablesFirst(kafka, tables, process, readOptions), readOptions)]
     if (this.#times !== null) work.push(watchIdleness(this.#times))
     await Promise.allSettled(work.map((one) => one.finally(() => ended.abort())))
     await Promise.all(work)
@@ -372,7 +388,7 @@ export class Query {
     this.#results = []
     this.#latestResults.clear()
     this.#pendingBytes = 0
-    if (!this.ends) this.#rows.evictOldWindows()
+    if (!this.ends) this.#rows.evictOldWindows(this.table === null ? null : this.#environment.onProblem)
     this.#reportMemory()
     this.#progress.rows += rows.length
     if (rows.length > 0) await view.add(rows, isCaughtUp)

@@ -12,6 +12,7 @@ export class ResultTable {
   readonly #results = new Map<string, Result>()
   readonly #isMeasured: boolean
   #appended = 0
+  #hasEvicted = false
   /** The estimated memory use. Stays 0 unless `isMeasured` is set. */
   bytes = 0
 
@@ -46,10 +47,13 @@ export class ResultTable {
     return results.map(({ row }) => row!)
   }
 
-  evictOldWindows(): void {
+  /** Reports the first eviction, for callers that show the whole table. */
+  evictOldWindows(onProblem: ((message: string) => void) | null): void {
     if (this.#select.window === null) return
     for (const key of this.#results.keys()) {
       if (this.#results.size <= MAX_WINDOWS) return
+      if (!this.#hasEvicted) onProblem?.(`the live table shows only the newest ${MAX_WINDOWS} windows`)
+      this.#hasEvicted = true
       this.#set(key, null)
     }
   }

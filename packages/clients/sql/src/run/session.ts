@@ -24,7 +24,7 @@ export class Session {
   readonly #failure = new AbortController()
 
   constructor(environment: Environment, options: StreamsOptions = {}) {
-    this.#environment = environment
+    this.#environment = { ...environment, currentCatalog: () => this.#catalog }
     this.#options = options
   }
 

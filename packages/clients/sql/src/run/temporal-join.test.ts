@@ -1,21 +1,12 @@
-import { Kafka } from '@ottla/client'
-import { RegistryClient } from '@ottla/schema'
-import { startKafka } from '@ottla/testing'
-import { expect, it, onTestFinished } from 'vitest'
+import { sleep } from '@ottla/base'
+import { expect, it } from 'vitest'
 import { parse } from '../language/statements.ts'
-import { recordsOf, Script } from '../script.test-support.ts'
+import { recordsOf, startScript } from '../script.test-support.ts'
 
 const JOIN = 'select item, price from orders join prices on item = id emit changes'
 
 async function setUp(tableProperties = '') {
-  const server = await startKafka({ topics: ['orders', 'prices'], config: { 'log.retention.ms': '-1' } })
-  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
-  const script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })
-  onTestFinished(async () => {
-    await script.close()
-    await kafka.close()
-    await server.stop()
-  })
+  const { kafka, script } = await startScript({ orders: 1, prices: 2 })
   await script.run(`create stream orders (item string) with (kafka_topic = 'orders', value_format = 'json');
     create table prices (id string primary key, price int, ts bigint)
     with (kafka_topic = 'prices', value_format = 'json' ${tableProperties})`)
@@ -67,4 +58,65 @@ it('expires old versions in a push query whose stream is idle', async () => {
   await expect.poll(() => update().then(() => bytes / loadedBytes), { timeout: 10_000 }).toBeLessThan(0.2)
   stop.abort()
   await running
+}, 30_000)
+
+it('follows a column that moves between rows, whichever partition is read first', async () => {
+  const { kafka, script } = await startScript({ trips: 1, drivers: 2 })
+  const assign = (partition: number, key: string, car: string | null, ts = 0) =>
+    kafka.producer().send('drivers', { partition, key, value: car && JSON.stringify({ car, ts }) })
+  const select = 'select t.car, name from trips t left join drivers d on t.car = d.car emit changes'
+  await assign(0, 'Bob', 'van', 30)
+  await script.run(`create stream trips (car string) with (kafka_topic = 'trips', value_format = 'json');
+    create table drivers (name string primary key, car string, ts bigint) with (kafka_topic = 'drivers', value_format = 'json', timestamp = 'ts');
+    create stream driven as ${select}`)
+  await assign(1, 'Ada', 'van', 10)
+  await assign(1, 'Ada', 'bus', 20)
+  // The tombstone has today's date, which must not delay the next assignment.
+  await assign(0, 'Bob', null)
+  await assign(1, 'Cy', 'van', 40)
+  for (const timestamp of [15, 25, 35, 45]) await kafka.producer().send('trips', { value: '{"car":"van"}', timestamp })
+
+  const expected = ['Ada', null, 'Bob', 'Cy'].map((NAME) => ({ NAME }))
+  expect(await script.run(select)).toMatchObject(expected)
+  expect(await script.run('select name from driven')).toEqual(expected)
+})
+
+it('gives a push query every table update that was written before the record', async () => {
+  const { kafka, script, order } = await setUp()
+  const outcome = await script.execute(parse(`${JOIN} limit 1`), { onMemory: () => {} })
+  if (outcome.type !== 'query') throw new Error('expected a query')
+  const rows: unknown[] = []
+  const load = async (): Promise<void> => {
+    const padding = 'x'.repeat(50_000)
+    const updates = Array.from({ length: 200 }, (_, price) => ({
+      key: 'a',
+      timestamp: price,
+      value: JSON.stringify({ price, padding }),
+    }))
+    await kafka.producer({ compression: 'none' }).sendBatch('prices', updates)
+    await order('a', 1000)
+  }
+  await outcome.query.run(
+    { add: async (added) => void rows.push(...added), caughtUp: load },
+    AbortSignal.timeout(20_000),
+  )
+  expect(rows).toEqual([{ ITEM: 'a', PRICE: 199 }])
+}, 30_000)
+
+it('lets the idle stream of a push query resume before table versions expire', async () => {
+  const { kafka, script, order, setPrice } = await setUp()
+  await script.run("set 'ottla.idle.timeout.ms' = '5000'")
+  const outcome = await script.execute(parse(`${JOIN} limit 1`))
+  if (outcome.type !== 'query') throw new Error('expected a query')
+  const rows: unknown[] = []
+  const running = outcome.query.run(
+    { add: async (added) => void rows.push(...added), caughtUp: async () => {} },
+    AbortSignal.timeout(20_000),
+  )
+  await sleep(kafka.engine.world.clock, 6000)
+  for (const day of [1, 2, 3]) await setPrice('a', day, day * 86_400_000)
+  await sleep(kafka.engine.world.clock, 1000)
+  await order('a', 86_400_000)
+  await running
+  expect(rows).toEqual([{ ITEM: 'a', PRICE: 1 }])
 }, 30_000)

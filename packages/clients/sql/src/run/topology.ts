@@ -12,6 +12,7 @@ import { readRow, rowTime } from '../formats/reader.ts'
 import { type EncodedRecord, type Writer, windowSuffixBytes, writerFor } from '../formats/writer.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect, Select } from '../language/syntax.ts'
+import { RESULTS_STORE } from '../plan/context.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Result, Row } from '../plan/row.ts'
 import { findByName } from '../types/type.ts'
@@ -20,6 +21,7 @@ import { type Environment } from './environment.ts'
 import { firstVersionTimes, hasEventTime } from './event-time.ts'
 import { copyReader } from './masking.ts'
 import { RecordSteps } from './record-steps.ts'
+import { retentionCheck } from './retention.ts'
 import { TimeSlice } from './time-slice.ts'
 
 export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
@@ -70,7 +72,12 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     })
   }
   const now = (): number => environment.kafka.engine.world.clock.now()
-  const { builder, results, stored } = await withQuota(cpu, () =>
+  const {
+    builder,
+    results,
+    stored,
+    partitioner: storePartitioner,
+  } = await withQuota(cpu, () =>
     withSourceLocation(statement, () =>
       planQuery(select, {
         sources,
@@ -89,10 +96,13 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const partitioner = (key: Buffer, _value: unknown, count: number): number =>
     partitionOfKey(key.subarray(0, -window), count)
   results
-    .process(sinkEncoder(query, environment), { name: 'write' })
+    .process(sinkEncoder(query, environment, await retentionCheck(sink.topic, environment)), { name: 'write' })
     .to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
+  const topology = builder.build()
+  if (storePartitioner)
+    topology.storePartitioners.set(RESULTS_STORE, (key, count) => storePartitioner(key.toString(), count))
   return {
-    topology: builder.build(),
+    topology,
     stored,
     steps,
     timeSlice,
@@ -104,6 +114,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
 function sinkEncoder(
   { sink, ownsSink }: PersistentQuery,
   environment: Environment,
+  checkRetention: (timestamp: number) => void,
 ): Processor<string, Result, Buffer, Buffer> {
   let write: Writer = async (result, id) => {
     write = await writerFor(sink, environment.registry)
@@ -126,6 +137,7 @@ function sinkEncoder(
         const { column = '', pattern = null } = (ownsSink && sink.timestamp) || {}
         const time =
           column === '' || result.row === null ? timestamp : rowTime(result.row[column] ?? null, column, pattern)
+        checkRetention(time)
         const keepsKey = result.id !== undefined && !isTyped(sink)
         context.forward({ key: key!, value: value!, timestamp: time, headers: withoutSchemaIds(headers, keepsKey) })
       }

@@ -19,6 +19,8 @@ export class ActiveTask {
   readonly task: Task
   readonly inputs: readonly RecordQueue[]
   readonly #committed = new Map<RecordQueue, OffsetAndMetadata>()
+  /** The inputs found without lag during the current call of `process`, which no fetch can interrupt. */
+  readonly #drained = new Set<RecordQueue>()
   #idleSince: number | null = null
 
   constructor(id: string, task: Task, inputs: readonly RecordQueue[]) {
@@ -35,6 +37,7 @@ export class ActiveTask {
   /** Processes up to `limit` records, and fewer if they are slow. Returns their number. */
   process(limit: number, consumer: Consumer, now: number, clock: Clock, mayProcess?: () => boolean): number {
     let count = 0
+    this.#drained.clear()
     for (; count < limit && !this.task.isFull; count++) {
       if (count % 4 === 3 && clock.monotonic() > now + TIME_SLICE_MS) break
       if (mayProcess?.() === false) break
@@ -77,7 +80,10 @@ export class ActiveTask {
     const watermarks = this.task.watermarks!
     watermarks.idleTopics.clear()
     for (const input of this.inputs) {
-      watermarks.raise(input.topic, input.takeWatermark(this.#positionOf(input, consumer) ?? -1))
+      const position = this.#positionOf(input, consumer) ?? -1
+      const ceiling = input.ceilings.take(position)
+      if (ceiling !== undefined) watermarks.ceilings.set(input.topic, ceiling)
+      watermarks.raise(input.topic, input.watermarks.take(position) ?? -1)
       if (input.idleAt !== null) watermarks.idleTopics.set(input.topic, input.idleAt)
     }
     // A merged topic with fewer partitions sends this task nothing, so it must not hold the task back.
@@ -115,10 +121,12 @@ export class ActiveTask {
 
   /** True if the brokers have more records for one of these inputs, or if this is not known yet. */
   #hasLag(inputs: readonly RecordQueue[], consumer: Consumer): boolean {
-    const lags = consumer.lag()
-    return inputs.some(({ topic, partition }) => {
-      const lag = lags.find((one) => one.topic === topic && one.partition === partition)
-      return lag !== undefined && lag.records !== 0
-    })
+    for (const input of inputs) {
+      if (this.#drained.has(input)) continue
+      const lag = consumer.lag().find(({ topic, partition }) => topic === input.topic && partition === input.partition)
+      if (lag !== undefined && lag.records !== 0) return true
+      this.#drained.add(input)
+    }
+    return false
   }
 }

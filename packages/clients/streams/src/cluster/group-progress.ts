@@ -2,7 +2,7 @@ import { sleep } from '@ottla/base'
 import { type Kafka, KafkaError, type PartitionOffset, type TopicPartition } from '@ottla/client'
 import { committedOffsets } from '@ottla/client/internal'
 import { combineWatermarks, type Lineage } from '../watermarks/lineage.ts'
-import { watermarkKey } from '../watermarks/task-watermarks.ts'
+import { committedPartitionTime, watermarkKey } from '../watermarks/task-watermarks.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 
 const MIN_POLL_MS = 20
@@ -10,8 +10,23 @@ const MAX_POLL_MS = 500
 
 export const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}/${partition}`
 
-/** The last commit of each partition. One without a commit has the offset 0 and the watermark -1. */
-export type Commits = (partition: TopicPartition) => { readonly offset: number; readonly watermark: number }
+/** The last commit of each partition. One without a commit has the offset 0 and the times -1. */
+export type Commits = (partition: TopicPartition) => {
+  readonly offset: number
+  readonly watermark: number
+  /** What the watermark would be without a ceiling. */
+  readonly time: number
+}
+
+/** The other applications that write source topics. See `Upstream`. */
+export interface SourceWriters {
+  has(topic: string): boolean
+  isInterleaved(topic: string): Promise<boolean>
+  /** The event time by which they can hold back the records of a topic. */
+  delayMs(topic: string): number
+  /** Resolves when they have committed the results of all their existing input. Rejects on abort. */
+  untilWritten(topic: string, signal: AbortSignal): Promise<void>
+}
 
 /** The watermark of a repartition topic, once everything that was written before `commits` has been read from it. */
 export function upstreamWatermark(
@@ -28,10 +43,12 @@ export function upstreamWatermark(
 /** Follows the progress of all members of an application through their committed offsets. */
 export class GroupProgress {
   readonly lineage: Lineage
+  readonly writers: SourceWriters
   readonly #kafka: Kafka
   readonly #applicationId: string
 
-  constructor(kafka: Kafka, applicationId: string, lineage: Lineage) {
+  constructor(kafka: Kafka, applicationId: string, lineage: Lineage, writers: SourceWriters) {
+    this.writers = writers
     this.#kafka = kafka
     this.#applicationId = applicationId
     this.lineage = lineage
@@ -41,11 +58,13 @@ export class GroupProgress {
     const committed = await committedOffsets(this.#kafka.engine, this.#applicationId, { signal })
     const byPartition = new Map(
       committed.map((one) => {
-        const watermark = decodeMetadata([one]).get(watermarkKey(one.topic)) ?? -1
-        return [partitionKey(one), { offset: one.offset, watermark }]
+        const metadata = decodeMetadata([one])
+        const watermark = metadata.get(watermarkKey(one.topic)) ?? -1
+        const time = Math.max(watermark, committedPartitionTime(metadata))
+        return [partitionKey(one), { offset: one.offset, watermark, time }]
       }),
     )
-    return (partition) => byPartition.get(partitionKey(partition)) ?? { offset: 0, watermark: -1 }
+    return (partition) => byPartition.get(partitionKey(partition)) ?? { offset: 0, watermark: -1, time: -1 }
   }
 
   /**
@@ -60,11 +79,10 @@ export class GroupProgress {
     const { lineage } = this
     const path = lineage.withUpstream(topics)
     const sources = path.filter((topic) => !lineage.isRepartitionTopic(topic))
-    const partitions = await this.#untilRead(sources, 'committed', signal)
+    const partitions = await this.#untilRead(sources, signal)
     if (extent === 'watermarks') await this.#until((commits) => this.#isLevel(partitions, commits), signal)
     for (const topic of path.filter((one) => lineage.isRepartitionTopic(one))) {
-      // A commit returns before its markers are written, so the last stable offset could still exclude its records.
-      const ends = await this.#untilRead([topic], 'uncommitted', signal)
+      const ends = await this.#untilRead([topic], signal)
       partitions.push(...ends)
       if (extent === 'records') continue
       const expected = upstreamWatermark(
@@ -82,15 +100,16 @@ export class GroupProgress {
     if (ends.some((end) => commits(end).offset > end.offset)) return true
     return [...new Set(ends.map(({ topic }) => topic))].every((topic) => {
       const peers = this.lineage.peersOf(topic)
-      return new Set(ends.filter((end) => peers.includes(end.topic)).map((end) => commits(end).watermark)).size === 1
+      const newest = Math.max(...ends.filter((end) => peers.includes(end.topic)).map((end) => commits(end).time))
+      const expected = newest - this.writers.delayMs(topic)
+      return ends.every((end) => end.topic !== topic || commits(end).watermark >= expected)
     })
   }
 
-  async #untilRead(
-    topics: readonly string[],
-    isolation: 'committed' | 'uncommitted',
-    signal: AbortSignal,
-  ): Promise<PartitionOffset[]> {
+  async #untilRead(topics: readonly string[], signal: AbortSignal): Promise<PartitionOffset[]> {
+    // A commit returns before its markers are written, so the last stable offset could still exclude its records.
+    const followsCommit = topics.some((topic) => this.lineage.isRepartitionTopic(topic) || this.writers.has(topic))
+    const isolation = followsCommit ? 'uncommitted' : 'committed'
     let targets: Map<string, number> | undefined
     return await this.#poll(async () => {
       const current = await this.#kafka.admin().offsets.list(topics, 'end', { isolation, signal })

@@ -8,11 +8,9 @@ import type { StreamsMetrics } from '../runtime/task.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
-import { Lineage } from '../watermarks/lineage.ts'
 import type { Window } from '../windows.ts'
 import { removeDeadMembers } from './dead-members.ts'
 import { GlobalStores } from './global-stores.ts'
-import { GroupProgress } from './group-progress.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
 import { createInternalTopics } from './internal-topics.ts'
 import { checkOptions, checkWatermarks, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
@@ -23,6 +21,7 @@ import { isRecoverable } from './retriable-errors.ts'
 import { retryingRegistry } from './retrying-registry.ts'
 import { StreamThread } from './stream-thread.ts'
 import { connectToMainThread, StreamWorker } from './threads.ts'
+import { progressOf } from './upstream-progress.ts'
 
 const RETRY_BACKOFF_MS = 500
 
@@ -112,9 +111,9 @@ export class KafkaStreams {
 
   /** @internal Waits for all members to process the existing records. See `GroupProgress.untilProcessed`. */
   async caughtUp(signal: AbortSignal, extent: 'records' | 'watermarks'): Promise<void> {
-    const { kafka, applicationId } = this.#options
-    const lineage = new Lineage(this.#topology, applicationId)
-    await new GroupProgress(kafka, applicationId, lineage).untilProcessed(lineage.topics, signal, extent)
+    const { kafka, applicationId, watermarks } = this.#options
+    const progress = progressOf(kafka, { applicationId, topology: this.#topology }, watermarks?.upstream)
+    await progress.untilProcessed(progress.lineage.topics, signal, extent)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -4,6 +4,7 @@ import { StreamsError } from '../errors.ts'
 import { type ExceptionHandlers, HANDLER_OPTIONS } from '../runtime/exception-handlers.ts'
 import { checkCacheBytes } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
+import type { Upstream } from '../watermarks/upstream.ts'
 
 export interface WatermarkOptions {
   /**
@@ -11,6 +12,8 @@ export interface WatermarkOptions {
    * Default 60 s. `Infinity` waits for every partition.
    */
   readonly idleTimeoutMs?: number
+  /** @internal */
+  readonly upstream?: Upstream
 }
 
 export interface KafkaStreamsOptions extends ExceptionHandlers {
@@ -160,7 +163,7 @@ export function checkOptions(options: KafkaStreamsOptions): void {
 }
 
 export function checkWatermarks(topology: Topology, watermarks: WatermarkOptions): void {
-  const problem = optionsProblem('`watermarks`', watermarks, { idleTimeoutMs: option.number })
+  const problem = optionsProblem('`watermarks`', watermarks, { idleTimeoutMs: option.number, upstream: option.object })
   if (problem !== null) throw new StreamsError('INVALID_CONFIG', problem)
   if (!((watermarks.idleTimeoutMs ?? 1) > 0))
     throw new StreamsError('INVALID_CONFIG', '`watermarks.idleTimeoutMs` must be greater than 0')

@@ -1,6 +1,23 @@
 import type { ConsumerRecord, RecordBatch } from '@ottla/client'
 
-const MAX_PENDING_WATERMARKS = 1000
+const MAX_PENDING_TIMES = 1000
+
+/** Event times that each apply once all records before an offset are processed. */
+class PendingTimes {
+  #entries: { readonly offset: number; readonly time: number }[] = []
+
+  add(offset: number, time: number): void {
+    if (time <= (this.#entries.at(-1)?.time ?? -Infinity)) return
+    if (this.#entries.length >= MAX_PENDING_TIMES) this.#entries = this.#entries.filter((_, index) => index % 2 === 0)
+    this.#entries.push({ offset, time })
+  }
+
+  /** Returns the newest time that has become valid at `position`. */
+  take(position: number): number | undefined {
+    const reached = this.#entries.findLastIndex(({ offset }) => offset <= position)
+    return this.#entries.splice(0, reached + 1).at(-1)?.time
+  }
+}
 
 /** The fetched records of one partition that a task has not processed yet. */
 export class RecordQueue {
@@ -16,7 +33,9 @@ export class RecordQueue {
   offsetLimit: number = Infinity
   /** While this topic and all upstream of it are idle: the time of the last check, in multiples of the idle timeout. */
   idleAt: number | null = null
-  #pendingWatermarks: { readonly offset: number; readonly time: number }[] = []
+  readonly watermarks: PendingTimes = new PendingTimes()
+  /** See `TaskWatermarks.ceilings`. */
+  readonly ceilings: PendingTimes = new PendingTimes()
   #release: () => void = () => {}
 
   constructor(topic: string, partition: number) {
@@ -31,20 +50,6 @@ export class RecordQueue {
 
   get isBlocked(): boolean {
     return (this.head?.offset ?? -1) >= this.offsetLimit
-  }
-
-  /** Adds a watermark that applies once all records before `offset` are processed. */
-  addWatermark(offset: number, time: number): void {
-    if (time <= (this.#pendingWatermarks.at(-1)?.time ?? -1)) return
-    if (this.#pendingWatermarks.length >= MAX_PENDING_WATERMARKS)
-      this.#pendingWatermarks = this.#pendingWatermarks.filter((_, index) => index % 2 === 0)
-    this.#pendingWatermarks.push({ offset, time })
-  }
-
-  /** Returns the newest watermark that has become valid at `position`, or -1. */
-  takeWatermark(position: number): number {
-    const reached = this.#pendingWatermarks.findLastIndex(({ offset }) => offset <= position)
-    return this.#pendingWatermarks.splice(0, reached + 1).at(-1)?.time ?? -1
   }
 
   /** Adds the next records. Resolves when they are processed, or when the consumer takes the rest back. */

@@ -8,11 +8,10 @@ import { sourceTopics, topicName } from '../runtime/topic-names.ts'
 import type { CacheBudget } from '../state/record-cache.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
-import { Lineage } from '../watermarks/lineage.ts'
 import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
-import { GroupProgress } from './group-progress.ts'
+import type { GroupProgress } from './group-progress.ts'
 import { storesOf } from './internal-topics.ts'
 import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
@@ -29,6 +28,7 @@ import { Standbys } from './standbys.ts'
 import { endpointOf, subtopologiesOf } from './streams-group.ts'
 import { TableBarrier } from './table-barrier.ts'
 import type { SubTopologyTasks } from './task-assignor.ts'
+import { progressOf } from './upstream-progress.ts'
 import { WatermarkTracker } from './watermark-tracker.ts'
 
 export interface ThreadOptions {
@@ -118,7 +118,7 @@ export class StreamThread {
       topics: sourceTopics(applicationId, topology, part),
       hasState: storesOf(topology, part).length > 0,
     }))
-    this.#progress = options.watermarks && new GroupProgress(kafka, applicationId, new Lineage(topology, applicationId))
+    this.#progress = options.watermarks && progressOf(kafka, options, options.watermarks.upstream)
     this.#tableBarrier = this.#progress && new TableBarrier(this.#progress, this.#stopped.signal)
     this.#producer = producerOf(options)
     this.#savedState = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
@@ -375,6 +375,8 @@ export class StreamThread {
     // Without a transaction, results must be durable before `suppress` deletes them from its changelog.
     if (this.#transaction === null) await this.#recordCollector.flush(null)
     for (const { task } of this.tasks.values()) await task.settle()
+    // A watermark can empty a `suppress` buffer without emitting anything.
+    if (!this.#recordCollector.isEmpty) await this.#ensureTransaction()
     await this.#recordCollector.flush(this.#transaction)
     this.#nextCommitAt = this.#clock.monotonic() + (isEmitted ? this.#options.commitIntervalMs : 0)
     const tasks = [...this.tasks.values()]
@@ -483,6 +485,8 @@ export class StreamThread {
     await this.#readCommittedTimes(task)
     await restore(task, this.#restoreOptions, standby?.offsets)
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
+    for (const { topic } of partitions)
+      if ((await this.#progress?.writers.isInterleaved(topic)) === true) task.watermarks!.ceilings.set(topic, -1)
     const inputs = partitions.map(({ topic }) => new RecordQueue(topic, partition))
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
     this.tasks.set(id, new ActiveTask(id, task, inputs))

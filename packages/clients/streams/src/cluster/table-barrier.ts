@@ -5,7 +5,8 @@ import type { RecordQueue } from './record-queue.ts'
 
 /**
  * Holds back a stream's records until the versioned tables that they join contain every update that existed when the
- * records were fetched. Unlike waiting for the table's watermark, this costs no timeout while the table is quiet.
+ * records were fetched, including those that upstream applications had yet to compute. Unlike waiting for the table's
+ * watermark, this costs no timeout while the table is quiet.
  */
 export class TableBarrier {
   readonly #progress: GroupProgress
@@ -35,9 +36,11 @@ export class TableBarrier {
   #untilLoaded(stream: string, tables: readonly string[]): Promise<void> {
     const loaded =
       this.#queued.get(stream) ??
-      this.#mutex.runExclusive(stream, () => {
+      this.#mutex.runExclusive(stream, async () => {
         this.#queued.delete(stream)
-        return this.#progress.untilProcessed(tables, this.#signal)
+        const { lineage, writers } = this.#progress
+        for (const topic of lineage.withUpstream(tables)) await writers.untilWritten(topic, this.#signal)
+        await this.#progress.untilProcessed(tables, this.#signal)
       })
     this.#queued.set(stream, loaded)
     return loaded

@@ -5,6 +5,10 @@
  *
  * Idleness is derived from the same offsets, so a partition with a backlog is never idle, however slow or dead the
  * process that reads it.
+ *
+ * An upstream application interleaves the partitions of its backlog in any order, and may assign new timestamps, so
+ * neither the times in its output nor its own watermarks can be trusted. Its output gets a ceiling instead: the newest
+ * time seen one idle timeout ago, which applies once that application's existing input has been read from the topic.
  */
 import { sleep } from '@ottla/base'
 import { type Kafka, KafkaError, type PartitionOffset } from '@ottla/client'
@@ -22,6 +26,8 @@ export class WatermarkTracker {
   readonly #sources: readonly { readonly topic: string; readonly peers: string[]; readonly idleness: Idleness }[]
   /** For each fully processed partition, its end offset and when that was first seen. */
   readonly #quiet = new Map<string, { readonly offset: number; readonly sinceMs: number }>()
+  /** For topics that have had upstream writers: the time up to which those have processed their input. */
+  readonly #writtenUpToMs = new Map<string, number>()
 
   /** `inputs` is a live view of the thread's partitions. */
   constructor(kafka: Kafka, progress: GroupProgress, inputs: ReadonlyMap<string, RecordQueue>, idleTimeoutMs: number) {
@@ -36,10 +42,18 @@ export class WatermarkTracker {
   }
 
   async run(signal: AbortSignal): Promise<void> {
+    const followers = this.#sources.map(({ topic, peers }) => {
+      const idleness = new Idleness(this.#idleTimeoutMs)
+      return this.#repeat(() => this.#followWriters(topic, peers, idleness, signal), signal)
+    })
+    await Promise.all([this.#repeat(() => this.#poll(signal), signal), ...followers])
+  }
+
+  async #repeat(poll: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#kafka.engine.world
     while (!signal.aborted) {
       try {
-        if (this.#inputs.size > 0) await this.#poll(signal)
+        if (this.#inputs.size > 0) await poll()
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error
         // Producers were probably cut off too, so the outage must not count as idle time.
@@ -53,20 +67,25 @@ export class WatermarkTracker {
   async #poll(signal: AbortSignal): Promise<void> {
     const { lineage } = this.#progress
     const nowMs = this.#kafka.engine.world.clock.monotonic()
+    // A partition is not quiet while its writers have a backlog. Like the clock, this must be read before the ends.
+    const writtenUpToMs = new Map(this.#writtenUpToMs)
     const commits = await this.#progress.commits(signal)
     const ends = await this.#kafka.admin().offsets.list(lineage.topics, 'end', { isolation: 'uncommitted', signal })
-    const partitions = ends.map((end) => ({ ...end, ...this.#activityOf(end, commits, nowMs) }))
+    const partitions = ends.map((end) => ({
+      ...end,
+      ...this.#activityOf(end, commits, writtenUpToMs.get(end.topic) ?? nowMs),
+    }))
     const partitionsOf = (topic: string): typeof partitions => partitions.filter((one) => one.topic === topic)
     const idleTopics = new Set<string>()
     for (const { topic, peers, idleness } of this.#sources) {
       const watermark = idleness.update(peers.flatMap(partitionsOf), nowMs)
       const idle = partitionsOf(topic).filter((one) => idleness.isIdle(one))
-      for (const end of idle) this.#inputs.get(partitionKey(end))?.addWatermark(end.offset, watermark)
+      for (const end of idle) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
       if (idle.length === partitionsOf(topic).length) idleTopics.add(topic)
     }
     for (const topic of lineage.topics.filter((one) => lineage.isRepartitionTopic(one))) {
       const watermark = upstreamWatermark(lineage, topic, ends, commits)
-      for (const end of partitionsOf(topic)) this.#inputs.get(partitionKey(end))?.addWatermark(end.offset, watermark)
+      for (const end of partitionsOf(topic)) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
       const isUpstreamIdle = [...lineage.ofTopic(topic).keys()].every((upstream) => idleTopics.has(upstream))
       if (isUpstreamIdle && partitionsOf(topic).every(({ quietMs }) => quietMs > 0)) idleTopics.add(topic)
     }
@@ -74,12 +93,35 @@ export class WatermarkTracker {
       input.idleAt = idleTopics.has(input.topic) ? nowMs / this.#idleTimeoutMs : null
   }
 
-  #activityOf(end: PartitionOffset, commits: Commits, nowMs: number): PartitionActivity {
+  async #followWriters(
+    topic: string,
+    peers: readonly string[],
+    idleness: Idleness,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { writers } = this.#progress
+    const startMs = this.#kafka.engine.world.clock.monotonic()
+    const isInterleaved = await writers.isInterleaved(topic)
+    if (!this.#writtenUpToMs.has(topic)) {
+      if (!isInterleaved && !writers.has(topic)) return
+      this.#writtenUpToMs.set(topic, startMs)
+    }
+    const commits = await this.#progress.commits(signal)
+    await writers.untilWritten(topic, signal)
+    const ends = await this.#kafka.admin().offsets.list(peers, 'end', { isolation: 'uncommitted', signal })
+    const settledTime = idleness.settle(Math.max(...ends.map((end) => commits(end).time)), startMs)
+    const ceiling = isInterleaved ? settledTime - writers.delayMs(topic) : Infinity
+    for (const end of ends)
+      if (end.topic === topic) this.#inputs.get(partitionKey(end))?.ceilings.add(end.offset, ceiling)
+    this.#writtenUpToMs.set(topic, startMs)
+  }
+
+  #activityOf(end: PartitionOffset, commits: Commits, untilMs: number): PartitionActivity {
     const key = partitionKey(end)
-    const { offset, watermark } = commits(end)
+    const { offset, time } = commits(end)
     if (offset < end.offset) this.#quiet.delete(key)
     else if (this.#quiet.get(key)?.offset !== end.offset)
       this.#quiet.set(key, { offset: end.offset, sinceMs: this.#kafka.engine.world.clock.monotonic() })
-    return { time: watermark, quietMs: nowMs - (this.#quiet.get(key)?.sinceMs ?? nowMs) }
+    return { time, quietMs: untilMs - (this.#quiet.get(key)?.sinceMs ?? untilMs) }
   }
 }

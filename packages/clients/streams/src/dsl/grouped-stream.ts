@@ -1,5 +1,5 @@
 import type { KeyValueSerdes } from '../serdes.ts'
-import { tableStore } from '../state/versioned-store.ts'
+import { tableStore } from '../state/table-store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
 import { type Aggregation, aggregate, counting, reducing } from './aggregate.ts'
 import { Aggregates, type Grouping } from './aggregates.ts'

@@ -1,6 +1,7 @@
 import type { Serde } from '@ottla/client'
 import type { MiniBatchOptions } from '../state/mini-batch.ts'
 import type { StoreBuilder } from '../state/store.ts'
+import type { IndexOptions } from '../state/versioned-index.ts'
 import type { ConsumedOptions, Partitioner } from '../topology/topology.ts'
 import type { Auxiliary } from './auxiliary-store.ts'
 
@@ -91,6 +92,8 @@ export type TableOptions<V> = StoreOptions<V> &
         readonly historyRetentionMs: number
         /** @internal A value revokes earlier deletions with later timestamps, which may come from another clock. */
         readonly revokesTombstones?: boolean
+        /** @internal Makes the table a `VersionedIndex`, which only a stream can join. */
+        readonly index?: IndexOptions<V>
       }
   )
 
@@ -106,6 +109,11 @@ export interface SinkOptions<K, V> extends KeyValueOptions<K, V> {
 export interface RepartitionOptions<K, V> extends SinkOptions<K, V> {
   /** Default: the number of partitions before this step. */
   readonly numberOfPartitions?: number
+  /**
+   * @internal Sends only the records that belong to another partition through the topic, so the steps before and after
+   * it share a task. Needs a `partitioner` that returns one partition.
+   */
+  readonly keepsLocalRecords?: boolean
 }
 
 export interface TableJoinOptions<V> extends ValueOptions<V> {

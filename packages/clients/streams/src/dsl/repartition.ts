@@ -16,7 +16,7 @@ export function repartitionNode<K, V>(
   parent: GraphNode,
   base: string,
   serdes: KeyValueSerdes<K, V>,
-  { numberOfPartitions, partitioner }: RepartitionOptions<K, V> = {},
+  { numberOfPartitions, partitioner, keepsLocalRecords = false }: RepartitionOptions<K, V> = {},
 ): GraphNode {
   const topic = base.endsWith(SUFFIX) ? base : base + SUFFIX
   // Java generates these names even if it does not use them.
@@ -24,13 +24,23 @@ export function repartitionNode<K, V>(
   const isGenerated = /^KSTREAM.*-[0-9]{10}$/.test(base)
   const [sink, filter, source] = isGenerated ? generated : [`${topic}-sink`, `${topic}-filter`, `${topic}-source`]
   const { key, value } = serdes as KeyValueSerdes<unknown, unknown>
+  const merge = `${topic}-merge`
+  const route: ProcessorSupplier = (context) => (record) => {
+    if (record.key === null || record.key === undefined) return
+    const forward = (count: number): void => {
+      const target = partitioner!(record.key as K, record.value as V, count, topic)
+      context.forward(record, target === record.origin.partition ? merge : sink)
+    }
+    context.call(record, () => context.partitionCount(topic), forward)
+  }
   return {
-    name: source,
+    name: keepsLocalRecords ? merge : source,
     parents: [parent],
     write: (topology, parents, keepsNullKeys) => {
+      const sendAll = keepsNullKeys ? passThrough : dropNullKeys
       topology
         .addInternalTopic(topic, numberOfPartitions)
-        .addStep({ name: filter, supplier: keepsNullKeys ? passThrough : dropNullKeys, parents })
+        .addStep({ name: filter, supplier: keepsLocalRecords ? route : sendAll, parents })
         .addSink({
           name: sink,
           topic,
@@ -40,6 +50,7 @@ export function repartitionNode<K, V>(
           partitioner: partitioner as Partitioner | undefined,
         })
         .addSource({ name: source, topics: [topic], key, value })
+      if (keepsLocalRecords) topology.addStep({ name: merge, supplier: passThrough, parents: [filter, source] })
     },
   }
 }

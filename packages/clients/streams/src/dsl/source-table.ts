@@ -1,5 +1,6 @@
 import type { KeyValueSerdes } from '../serdes.ts'
-import { tableStore } from '../state/versioned-store.ts'
+import { tableStore } from '../state/table-store.ts'
+import type { IndexOptions } from '../state/versioned-index.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import { type TableStep, tableSource } from './table-steps.ts'
@@ -15,6 +16,7 @@ interface SourceTableOptions<K, V> {
   /** Set if the table is versioned. */
   readonly historyRetentionMs?: number | undefined
   readonly revokesTombstones?: boolean
+  readonly index?: IndexOptions<V>
   readonly caching?: boolean | undefined
   /** Writes the source of the records, if it is a part of this operation. Returns its name. */
   readonly writeSource?: (topology: Topology) => string

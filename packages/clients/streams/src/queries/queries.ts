@@ -98,7 +98,8 @@ export class Queries {
   async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<DecodedEntry[]> {
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = range
     const count = await this.#partitionCount(store)
-    const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitionOfKey(key, count)]
+    const partitioner = this.#options.topology().storePartitioners.get(store) ?? partitionOfKey
+    const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitioner(key, count)]
     const storeQuery = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
     const responses = await Promise.all(partitions.map((partition) => this.#execute({ ...storeQuery, partition })))
     const entries = responses.flatMap(decodeEntries).slice(0, limit)

@@ -49,6 +49,7 @@ export interface ProcessorContext {
   readonly hasEnded: () => boolean
   /** The task takes no more input while `limit()` records wait for async functions. */
   readonly limitPending: (limit: () => number) => void
+  readonly partitionCount: (topic: string) => number | Promise<number>
   readonly offsetMetadata: OffsetMetadata
   /** Undefined if the application does not use watermarks. */
   readonly watermarkOf: (store: string) => Watermark | undefined

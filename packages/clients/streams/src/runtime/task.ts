@@ -393,6 +393,8 @@ export class Task {
           : calls.call(record, ...this.#spans.call(record.origin, run, use)),
       headersChanged: (before, after) => this.#guard.headersChanged(before, after),
       store: <S extends StateStore>(name: string) => (this.stores.get(name) ?? this.#globalStore(name)) as S,
+      partitionCount: (topic) =>
+        this.#options.partitionCount(topicName(this.#options.applicationId, this.#options.topology, topic)),
       codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),
       onStart: (run) => void this.#startCallbacks.push(run),
       onBatchEnd: (run) => void this.#batchEndCallbacks.push(run),

@@ -1,9 +1,7 @@
-import { StreamsError } from '../errors.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { Watermark } from '../watermarks/watermark.ts'
-import { KeyValueStore, keyValueStore, type PutResult } from './key-value-store.ts'
-import { withCache } from './record-cache.ts'
-import type { Changelog, StoreBuilder, Stored } from './store.ts'
+import { KeyValueStore, type PutResult } from './key-value-store.ts'
+import type { Changelog, Stored } from './store.ts'
 import type { CodecOf } from './store-codec.ts'
 import {
   afterPrefix,
@@ -15,7 +13,6 @@ import {
   TIME_LENGTH,
   timeId,
 } from './table.ts'
-import { DAY_MS } from './timed-table.ts'
 
 /** The first byte of a row says whether the key has a value in this version. */
 const DELETED = Buffer.of(0)
@@ -27,6 +24,7 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #revokesTombstones: boolean
   readonly #streamTime: PersistentNumber
   readonly #watermark: Watermark | undefined
+  #releasableTime = -1
 
   constructor(
     serdes: KeyValueSerdes<K, V>,
@@ -48,21 +46,34 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
     return Math.min(this.#streamTime.value, this.#watermark?.time ?? Infinity) - this.#historyMs
   }
 
-  /** Stops retaining versions for a reader that is behind. Each key drops them with its next update. */
+  /**
+   * Stops retaining the versions that had been replaced at the previous call, for a reader that is behind. Each key
+   * drops them with its next update.
+   */
   releaseHistory(): void {
-    if (this.#watermark !== undefined) this.#watermark.time = Math.max(this.#watermark.time, this.#streamTime.value)
+    if (this.#watermark !== undefined) this.#watermark.time = Math.max(this.#watermark.time, this.#releasableTime)
+    this.#releasableTime = this.#streamTime.value
   }
 
   /** True if the key has a value or a tombstone at or before `asOf`. */
   hasVersion(key: K, asOf: number): boolean {
-    const [row] = this.#versions(sizedId(this.codec.idOf(key)), asOf)
+    const [row] = this.versions(sizedId(this.codec.idOf(key)), asOf)
     return row !== undefined
   }
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
+    return this.versionAt(sizedId(id), asOf)
+  }
+
+  /** The prefix that the rows of all versions of a key share. */
+  protected prefixOf(id: string): string {
+    return sizedId(id)
+  }
+
+  protected versionAt(prefix: string, asOf: number): Stored | null {
     // Beyond the history retention, only the latest value is reliable.
     const hasHistory = asOf >= this.historyStart
-    const [row] = this.#versions(sizedId(id), hasHistory ? asOf : Number.POSITIVE_INFINITY)
+    const [row] = this.versions(prefix, hasHistory ? asOf : Number.POSITIVE_INFINITY)
     return row === undefined || row.timestamp > asOf ? null : storedIn(row)
   }
 
@@ -81,55 +92,29 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
     // The watermark depends on timing, so it must not decide which rows a table contains.
     if (this.#watermark === undefined && timestamp < this.historyStart) return 'refused'
     this.#streamTime.value = Math.max(this.#streamTime.value, timestamp)
-    const prefix = sizedId(key.toString('latin1'))
+    const prefix = this.prefixOf(key.toString('latin1'))
     if (this.#revokesTombstones && value !== null) this.#revokeTombstones(prefix, timestamp)
-    const [newest] = this.#versions(prefix, Number.POSITIVE_INFINITY)
+    const [newest] = this.versions(prefix, Number.POSITIVE_INFINITY)
     this.table.set(prefix + timeId(-timestamp), value === null ? DELETED : Buffer.concat([PRESENT, value]), timestamp)
     // Keep the newest of these versions, which is still valid at the start of the history retention.
-    const [, ...expired] = this.#versions(prefix, this.historyStart)
+    const [, ...expired] = this.versions(prefix, this.historyStart)
     for (const { id } of expired) this.table.set(id, null, 0)
     return newest !== undefined && newest.timestamp > timestamp ? 'older' : 'newest'
   }
 
   #revokeTombstones(prefix: string, after: number): void {
-    for (const { id, value, timestamp } of this.#versions(prefix, Number.POSITIVE_INFINITY)) {
+    for (const { id, value, timestamp } of this.versions(prefix, Number.POSITIVE_INFINITY)) {
       if (timestamp <= after || !value.equals(DELETED)) return
       this.table.set(id, null, 0)
     }
   }
 
   /** Returns the versions of a key up to a time, the newest first. */
-  #versions(prefix: string, asOf: number): Iterable<Row> {
+  protected versions(prefix: string, asOf: number): Iterable<Row> {
     return this.table.range(prefix + timeId(-asOf), afterPrefix(prefix))
   }
 }
 
-function storedIn({ value, timestamp }: Row): Stored | null {
+export function storedIn({ value, timestamp }: Row): Stored | null {
   return value.equals(DELETED) ? null : { value: value.subarray(1), timestamp }
-}
-
-/** Returns the store of a table. With `historyRetentionMs`, it is versioned, and has no cache. */
-export function tableStore<K, V>(
-  name: string,
-  serdes: KeyValueSerdes<K, V>,
-  options: {
-    readonly historyRetentionMs?: number | undefined
-    readonly revokesTombstones?: boolean
-    readonly caching?: boolean | undefined
-  },
-): StoreBuilder<KeyValueStore<K, V>> {
-  const { historyRetentionMs: historyMs, revokesTombstones = false } = options
-  const plain = keyValueStore(name, serdes)
-  if (historyMs === undefined) return withCache(plain, options)
-  if (!(historyMs >= 0))
-    throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
-  return {
-    ...plain,
-    isVersioned: true,
-    restoreOnlyWrites: false,
-    layout: `versions, ${historyMs} ms`,
-    topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
-    create: (codecOf, log, table, _cache, watermark) =>
-      new VersionedStore(serdes, { historyMs, revokesTombstones }, codecOf, log, table, watermark),
-  }
 }

@@ -119,6 +119,8 @@ export class Topology {
   readonly tableJoins: Set<string> = new Set()
   /** @internal For processors that buffer results: how far their timestamps can lag behind the watermark, in ms. */
   readonly outputDelays: Map<string, number> = new Map()
+  /** @internal Tells queries where to find a key, for stores whose input has a custom partitioner. */
+  readonly storePartitioners: Map<string, (key: Buffer, count: number) => number> = new Map()
   /** @internal See `ProcessorOptions.hasEventTime`. */
   readonly timestampAssigners: Map<string, (value: unknown) => boolean> = new Map()
 

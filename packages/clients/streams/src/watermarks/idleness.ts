@@ -27,11 +27,16 @@ export class Idleness {
 
   /** Returns the watermark of the idle partitions. Call it periodically, with the time of a monotonic clock. */
   update(partitions: readonly PartitionActivity[], nowMs: number): number {
+    const settledTime = this.settle(Math.max(...partitions.map(({ time }) => time)), nowMs)
+    return Math.min(settledTime, ...partitions.filter((one) => !this.isIdle(one)).map(({ time }) => time))
+  }
+
+  /** Notes the newest event time, and returns the one that had been reached a whole timeout ago, or -1. */
+  settle(newest: number, nowMs: number): number {
     if (this.#timeoutMs === Infinity) return -1
-    const newest = Math.max(...partitions.map(({ time }) => time))
     if (newest > (this.#recent.at(-1)?.time ?? this.#settledTime)) this.#recent.push({ atMs: nowMs, time: newest })
     while (this.#recent.length > 0 && nowMs - this.#recent[0]!.atMs >= this.#timeoutMs)
       this.#settledTime = this.#recent.shift()!.time
-    return Math.min(this.#settledTime, ...partitions.filter((one) => !this.isIdle(one)).map(({ time }) => time))
+    return this.#settledTime
   }
 }

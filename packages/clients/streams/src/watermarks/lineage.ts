@@ -22,6 +22,8 @@ function mergeInputs(into: Map<string, number>, from: Inputs, extraDelayMs = 0):
 export class Lineage {
   /** All topics that tasks read, each after the topics that feed it. */
   readonly topics: readonly string[]
+  /** An upper bound on the event time by which the application holds back its results. */
+  readonly outputDelayMs: number
   readonly #nodeInputs = new Map<string, Inputs>()
   readonly #storeInputs = new Map<string, Inputs>()
   readonly #topicInputs = new Map<string, Inputs>()
@@ -39,6 +41,7 @@ export class Lineage {
         this.#topicInputs.set(nameOf(node.topic), mergeInputs(new Map(inputs), this.ofTopic(nameOf(node.topic))))
     }
     this.topics = this.withUpstream([...this.#nodeInputs.values()].flatMap((inputs) => [...inputs.keys()]))
+    this.outputDelayMs = [...topology.outputDelays.values()].reduce((sum, delayMs) => sum + delayMs, 0)
     this.#findTables(topology)
   }
 

@@ -8,6 +8,12 @@ import { type Emission, Watermark } from './watermark.ts'
 /** The name of an input's watermark in the task's offset metadata. */
 export const watermarkKey = (topic: string): string => `watermark:${topic}`
 
+/** The newest event time in one input's committed metadata, or -1. In a self-join, that of the slower side. */
+export function committedPartitionTime(metadata: ReadonlyMap<string, number>): number {
+  const times = [...metadata].filter(([name]) => name.startsWith('time:')).map(([, time]) => time)
+  return times.length === 0 ? -1 : Math.min(...times)
+}
+
 export interface WatermarkSettings {
   readonly lineage: Lineage
   /** True if the owner tracks the source partitions, and passes their times as a repartition topic does. */
@@ -18,6 +24,8 @@ export interface WatermarkSettings {
 export class TaskWatermarks {
   /** The inputs for which all upstream partitions are idle, with their `RecordQueue.idleAt`. */
   readonly idleTopics: Map<string, number> = new Map()
+  /** For inputs that other applications interleave: the time that neither lateness nor the watermark may exceed. */
+  readonly ceilings: Map<string, number> = new Map()
   readonly #pendingExpiry = new Map<string, { topics: string; idleAt: number; time: number }>()
   readonly #topology: Topology
   readonly #settings: WatermarkSettings
@@ -51,7 +59,12 @@ export class TaskWatermarks {
 
   /** Takes effect with the next `advance`. */
   raise(topic: string, time: number): void {
-    if (time > this.ofTopic(topic)) this.#targets.set(topic, time)
+    const capped = this.#cap(topic, time)
+    if (capped > this.ofTopic(topic)) this.#targets.set(topic, capped)
+  }
+
+  #cap(topic: string, time: number): number {
+    return Math.min(time, this.ceilings.get(topic) ?? Infinity)
   }
 
   /** Yields the work of each store in turn. All earlier records must have reached a store before its work starts. */
@@ -86,10 +99,10 @@ export class TaskWatermarks {
       this.#partitionTimeKeys.set(topic, [...(this.#partitionTimeKeys.get(topic) ?? []), key])
     return (record) => {
       const key = keys.get(record.origin.topic)!
-      const partitionTime = this.#metadata.get(key) ?? -1
-      if (record.timestamp < partitionTime) return { ...record, origin: { ...record.origin, partitionTime } }
-      if (hasEventTime(record.value)) this.#metadata.set(key, record.timestamp)
-      return record
+      const newest = this.#metadata.get(key) ?? -1
+      if (record.timestamp > newest && hasEventTime(record.value)) this.#metadata.set(key, record.timestamp)
+      const partitionTime = this.#cap(record.origin.topic, newest)
+      return record.timestamp < partitionTime ? { ...record, origin: { ...record.origin, partitionTime } } : record
     }
   }
 

@@ -146,7 +146,7 @@ class Runner {
     await peers.announce()
     const running = await RunningQuery.open(
       query,
-      { ...environment(), onProblem, cpu },
+      { ...environment(), onProblem, cpu, currentCatalog: () => this.#options.log.catalog },
       {
         sessionTimeoutMs,
         transactionTimeoutMs,

@@ -1,0 +1,66 @@
+import { expect, it } from 'vitest'
+import { recordsOf, startScript } from '../script.test-support.ts'
+
+const MINUTES = 600
+const PARTITIONS = 4
+const HOURLY = 'select k, count(*) as n from rekeyed window tumbling (size 1 hour, grace period 1 minute) group by k'
+
+/** Each partition is in order. They have 1 to 4 events per minute, so a backlog is read at different speeds. */
+async function setUp() {
+  const { kafka, script } = await startScript({ events: PARTITIONS, lookups: 1 })
+  await script.run(`set 'ottla.idle.timeout.ms' = '1000';
+    create stream events (k string, ts bigint) with (kafka_topic = 'events', format = 'json');
+    create stream lookups (k string) with (kafka_topic = 'lookups', format = 'json')`)
+  for (let partition = 0; partition < PARTITIONS; partition++) {
+    const times = Array.from({ length: MINUTES * (partition + 1) }, (_, index) => (index * 60_000) / (partition + 1))
+    await kafka.producer().sendBatch(
+      'events',
+      times.map((ts) => ({ partition, timestamp: ts, value: JSON.stringify({ k: 'a', ts }) })),
+    )
+  }
+  await kafka.producer().send('lookups', { value: '{"k":"a"}' })
+  const valuesOf = async (topic: string) => (await recordsOf(kafka, topic)).map(({ value }) => String(value))
+  return { kafka, script, valuesOf }
+}
+
+it.each(['', "with (timestamp = 'ts')"])(
+  'drops nothing that an upstream query has interleaved %s',
+  async (properties) => {
+    const { script, valuesOf } = await setUp()
+    await script.run(`create stream rekeyed ${properties} as select * from events partition by k;
+    create table counts as ${HOURLY} emit final`)
+    expect(await valuesOf('COUNTS')).toEqual(Array.from({ length: 9 }, () => '{"N":600}'))
+    expect(await script.run(HOURLY)).toEqual(Array.from({ length: 10 }, () => ({ K: 'a', N: 600 })))
+    expect(script.problems).toEqual([])
+  },
+  60_000,
+)
+
+it('waits for all queries that fill the table of a join', async () => {
+  const { script, valuesOf } = await setUp()
+  await script.run(`create stream copied as select * from events;
+    create table counts as select k, count(*) as n from copied group by k;
+    create stream found as select l.k, n from lookups l left join counts c on l.k = c.k`)
+  expect(await valuesOf('FOUND')).toEqual([`{"N":${10 * MINUTES}}`])
+}, 60_000)
+
+it('stops waiting for a query that is terminated', async () => {
+  const { kafka, script, valuesOf } = await setUp()
+  await script.run(`create table counts as select k, count(*) as n from lookups group by k;
+    create stream found as select l.k, n from lookups l join counts c on l.k = c.k`)
+  const [writer] = script.running.values()
+  await writer!.close()
+  await kafka.producer().send('lookups', { value: '{"k":"a"}' })
+  await expect.poll(() => script.problems, { timeout: 30_000 }).toContainEqual(expect.stringContaining('waiting for'))
+  expect(await valuesOf('FOUND')).toHaveLength(1)
+  await script.run(`terminate ${writer!.query.id}`)
+  expect(await valuesOf('FOUND')).toHaveLength(2)
+}, 60_000)
+
+it('does not wait for a table that depends on its own results', async () => {
+  const { script, valuesOf } = await setUp()
+  await script.run(`create stream seen (k string key, n bigint) with (kafka_topic = 'seen', format = 'json', partitions = 1);
+    create table counts as select k, count(*) as n from seen group by k;
+    insert into seen select l.k as k, n from lookups l left join counts c on l.k = c.k`)
+  expect(await valuesOf('seen')).toEqual(['{"N":null}'])
+}, 60_000)

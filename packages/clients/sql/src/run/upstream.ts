@@ -1,0 +1,108 @@
+/** The persistent queries that feed the sources of another query. */
+import { type Kafka, KafkaError } from '@ottla/client'
+import type { KStream, StreamsBuilder, Upstream, UpstreamApplication } from '@ottla/streams'
+import { Catalog, type PersistentQuery } from '../catalog/catalog.ts'
+import { parse } from '../language/statements.ts'
+import type { InsertSelect } from '../language/syntax.ts'
+import { planQuery } from '../plan/query.ts'
+import type { Row } from '../plan/row.ts'
+import type { Environment } from './environment.ts'
+
+const applications = new WeakMap<PersistentQuery, UpstreamApplication>()
+
+export function upstreamOf(
+  reader: PersistentQuery,
+  { kafka, onProblem, currentCatalog = () => Catalog.EMPTY }: Environment,
+): Upstream {
+  const cache = new WeakMap<Catalog, Map<string, UpstreamApplication[]>>()
+  return {
+    writersOf: (topic) => {
+      const catalog = currentCatalog()
+      if (!cache.has(catalog)) cache.set(catalog, new Map())
+      const byTopic = cache.get(catalog)!
+      if (!byTopic.has(topic)) {
+        const dependents = dependentsOf(reader, catalog)
+        byTopic.set(
+          topic,
+          writersOf(topic, catalog)
+            .filter(({ id }) => !dependents.has(id))
+            .map(applicationOf),
+        )
+      }
+      return byTopic.get(topic)!
+    },
+    isInterleaved: (topic) => isInterleaved(topic, currentCatalog(), kafka),
+    onLongWait: (topic) =>
+      onProblem(`waiting for the queries that fill ${topic}. Check whether they are behind, paused or failing`),
+  }
+}
+
+/**
+ * False if a stream's records keep the order of their producers, or of the one partition from which they are copied.
+ */
+export async function isInterleaved(topic: string, catalog: Catalog, kafka: Kafka): Promise<boolean> {
+  const writers = writersOf(topic, catalog)
+  if (writers.at(-1)?.sink.kind !== 'stream') return false
+  const sinks = new Set(writers.map(({ sink }) => sink.topic))
+  const joinsStreams = writers.some(({ sources }) => sources.filter(({ kind }) => kind === 'stream').length > 1)
+  if (joinsStreams || sinks.size < writers.length) return true
+  try {
+    const inputs = await kafka.engine.topics(writers.flatMap(({ sources }) => sources.map((source) => source.topic)))
+    return inputs.some(({ partitions }) => partitions.length > 1)
+  } catch (error) {
+    // A user may read a topic without being allowed to describe its origins.
+    if (error instanceof KafkaError) return true
+    throw error
+  }
+}
+
+/** The queries that feed a topic, directly or not, each after those that feed it. */
+function writersOf(topic: string, catalog: Catalog): PersistentQuery[] {
+  const sorted: PersistentQuery[] = []
+  const visited = new Set<string>()
+  const visit = (name: string): void => {
+    if (visited.has(name)) return
+    visited.add(name)
+    for (const query of catalog.queries.values()) {
+      if (query.sink.topic !== name) continue
+      for (const source of query.sources) visit(source.topic)
+      sorted.push(query)
+    }
+  }
+  visit(topic)
+  return sorted
+}
+
+/** The ids of a query and of all that read its results, directly or not. */
+function dependentsOf(query: PersistentQuery, catalog: Catalog): Set<string> {
+  const found = new Set([query])
+  for (const { sink } of found)
+    for (const other of catalog.queries.values())
+      if (other.sources.some(({ topic }) => topic === sink.topic)) found.add(other)
+  return new Set(Array.from(found, ({ id }) => id))
+}
+
+/** The topology never runs. It only shows the topics through which the query's records pass. */
+function applicationOf(query: PersistentQuery): UpstreamApplication {
+  const known = applications.get(query)
+  if (known !== undefined) return known
+  const { applicationId, sources, statement, dialect = 1 } = query
+  const streams = new Map<string, KStream<string, Row>>()
+  const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
+    const { topic } = sources[at]!
+    if (!streams.has(topic)) streams.set(topic, builder.stream(topic) as KStream<string, Row>)
+    return streams.get(topic)!
+  }
+  const { select } = parse(statement) as InsertSelect
+  const { builder } = planQuery(select, {
+    sources,
+    dialect,
+    read,
+    now: () => 0,
+    onProblem: () => {},
+    lifetime: 'persistent',
+  })
+  const application = { applicationId, topology: builder.build() }
+  applications.set(query, application)
+  return application
+}

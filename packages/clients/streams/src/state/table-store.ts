@@ -1,0 +1,37 @@
+import { StreamsError } from '../errors.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
+import { type KeyValueStore, keyValueStore } from './key-value-store.ts'
+import { withCache } from './record-cache.ts'
+import type { StoreBuilder } from './store.ts'
+import { DAY_MS } from './timed-table.ts'
+import { type IndexOptions, VersionedIndex } from './versioned-index.ts'
+import { VersionedStore } from './versioned-store.ts'
+
+/** Returns the store of a table. With `historyRetentionMs`, it is versioned, and has no cache. */
+export function tableStore<K, V>(
+  name: string,
+  serdes: KeyValueSerdes<K, V>,
+  options: {
+    readonly historyRetentionMs?: number | undefined
+    readonly revokesTombstones?: boolean
+    readonly index?: IndexOptions<V>
+    readonly caching?: boolean | undefined
+  },
+): StoreBuilder<KeyValueStore<K, V>> {
+  const { historyRetentionMs: historyMs, revokesTombstones = false, index } = options
+  const plain = keyValueStore(name, serdes)
+  if (historyMs === undefined) return withCache(plain, options)
+  if (!(historyMs >= 0))
+    throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
+  return {
+    ...plain,
+    isVersioned: true,
+    restoreOnlyWrites: false,
+    layout: `versions, ${historyMs} ms`,
+    topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
+    create: (codecOf, log, table, _cache, watermark) =>
+      index
+        ? new VersionedIndex(index, serdes, { historyMs, revokesTombstones }, codecOf, log, table, watermark)
+        : new VersionedStore(serdes, { historyMs, revokesTombstones }, codecOf, log, table, watermark),
+  }
+}

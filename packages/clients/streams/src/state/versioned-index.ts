@@ -1,0 +1,70 @@
+import type { Stored } from './store.ts'
+import { afterPrefix, sizedId, TIME_LENGTH } from './table.ts'
+import { storedIn, VersionedStore } from './versioned-store.ts'
+
+export interface IndexOptions<V> {
+  /** Its last occurrence in a key separates the indexed value from the primary key. Must be ASCII. */
+  readonly separator: string
+  /** Chooses among matching rows with equal timestamps. The greatest wins. */
+  compare(one: V, other: V): number
+  /** Receives the number of rows that a lookup has visited so far, and may throw to bound it. */
+  onVisit(rows: number): void
+}
+
+/**
+ * A secondary index over the history of a table. Writes name an indexed value and a primary key. Reads name only the
+ * value, and return the newest row that had it at a given time. Each row has its own versions, so the order in which
+ * the updates of different rows arrive does not matter.
+ */
+export class VersionedIndex<K, V> extends VersionedStore<K, V> {
+  readonly #options: IndexOptions<V>
+
+  constructor(options: IndexOptions<V>, ...store: ConstructorParameters<typeof VersionedStore<K, V>>) {
+    super(...store)
+    this.#options = options
+  }
+
+  override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
+    let newest: Stored | null = null
+    for (const prefix of this.#rowPrefixes(id)) {
+      const version = this.versionAt(prefix, asOf)
+      if (version !== null && (newest === null || this.#compare(version, newest) > 0)) newest = version
+    }
+    return newest
+  }
+
+  override hasVersion(key: K, asOf: number): boolean {
+    for (const prefix of this.#rowPrefixes(this.codec.idOf(key))) {
+      const [version] = this.versions(prefix, asOf)
+      if (version !== undefined) return true
+    }
+    return false
+  }
+
+  protected override prefixOf(id: string): string {
+    const split = id.lastIndexOf(this.#options.separator)
+    return sizedId(id.slice(0, split)) + sizedId(id.slice(split))
+  }
+
+  #compare(one: Stored, other: Stored): number {
+    return one.timestamp - other.timestamp || this.#options.compare(this.decode(one), this.decode(other))
+  }
+
+  /** Visits the rows that have had a value, and forgets those that lost it before the retained history. */
+  *#rowPrefixes(id: string): Generator<string> {
+    const end = afterPrefix(sizedId(id))
+    let visited = 0
+    for (let from = sizedId(id); ; ) {
+      const [newest] = this.table.range(from, end)
+      if (newest === undefined) return
+      const prefix = newest.id.slice(0, -TIME_LENGTH)
+      from = afterPrefix(prefix)
+      if (storedIn(newest) === null && newest.timestamp < this.historyStart) {
+        for (const version of this.versions(prefix, Infinity)) this.table.set(version.id, null, 0)
+      } else {
+        this.#options.onVisit(++visited)
+        yield prefix
+      }
+    }
+  }
+}
