@@ -1,4 +1,9 @@
 /** Compares the final results of windows and joins with those of SQLite. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Kafka } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
@@ -16,9 +21,10 @@ import {
   type QueryPair,
 } from './differential.test-support.ts'
 import type { Environment } from './environment.ts'
+import type { KillOptions } from './killed-queries.test-support.ts'
 import { RunningQuery } from './persistent-query.ts'
 
-const TOPICS = ['prices', 'orders', 'payments'] as const
+const TOPICS = ['prices', 'stock', 'orders', 'payments'] as const
 const CHUNK_SIZE = 200
 
 const normalize = (rows: readonly unknown[][]): string[] =>
@@ -58,7 +64,11 @@ async function produce(kafka: Kafka, events: readonly Event[]): Promise<void> {
     if (records.length > 0)
       await producer.sendBatch(
         topic,
-        records.map((event) => ({ partition: event.partition, key: String(event.id), value: JSON.stringify(event) })),
+        records.map((event) => ({
+          partition: event.partition,
+          key: String(event.id),
+          value: topic === 'stock' && event.amount === 0 ? null : JSON.stringify(event),
+        })),
       )
   }
 }
@@ -77,7 +87,14 @@ async function setUp(partitions: number, seed: number) {
     registry: new RegistryClient('http://127.0.0.1:1'),
     onProblem: (problem) => void problems.push(problem),
   }
-  return { kafka, environment, problems, events: generateEvents(seed, partitions), pairs: generateQueries(seed) }
+  return {
+    brokers: server.brokers,
+    kafka,
+    environment,
+    problems,
+    events: generateEvents(seed, partitions),
+    pairs: generateQueries(seed),
+  }
 }
 
 async function createQueries(pairs: readonly QueryPair[], environment: Environment): Promise<PersistentQuery[]> {
@@ -102,24 +119,40 @@ async function runUntilCrash(query: PersistentQuery, environment: Environment, m
   await expect(running.run()).rejects.toThrow('injected crash')
 }
 
+async function runUntilKilled(options: KillOptions): Promise<void> {
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'killed-queries.test-support.ts')], {
+    stdio: ['pipe', 'inherit', 'inherit'],
+  })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  child.stdin.end(JSON.stringify(options))
+  expect(await once(child, 'exit')).toEqual([null, 'SIGKILL'])
+}
+
 const RUNS = [1, 6].flatMap((partitions) =>
-  ['live', 'backlog', 'crashes'].map((mode, index) => ({ mode, partitions, seed: 10 * partitions + index })),
+  ['live', 'backlog', 'crashes', 'kills'].map((mode, index) => ({ mode, partitions, seed: 10 * partitions + index })),
 )
 
 it.each(RUNS)(
   'persistent queries: $mode, $partitions partitions',
   async ({ mode, partitions, seed }) => {
-    const { kafka, environment, problems, events, pairs } = await setUp(partitions, seed)
+    const { brokers, kafka, environment, problems, events, pairs } = await setUp(partitions, seed)
     const queries = await createQueries(pairs, environment)
     const pending = [...events]
     for (let crash = 1; mode === 'crashes' && crash <= 3; crash++) {
       await produce(kafka, pending.splice(0, CHUNK_SIZE))
       await Promise.all(queries.map((query) => runUntilCrash(query, environment, 250 * crash)))
     }
+    const stateDir = mkdtempSync(join(tmpdir(), 'ottla-differential-'))
+    onTestFinished(() => rmSync(stateDir, { recursive: true }))
+    for (let kill = 1; mode === 'kills' && kill <= 3; kill++) {
+      await produce(kafka, pending.splice(0, CHUNK_SIZE))
+      await runUntilKilled({ brokers, queries, stateDir, maxSteps: 250 * kill * queries.length })
+    }
+    const options = mode === 'kills' ? { stateDir } : {}
     if (mode !== 'live') await produce(kafka, pending.splice(0))
     // Live queries have two members, so watermarks must cross between them.
     const members = mode === 'live' ? [...queries, ...queries] : queries
-    const running = await Promise.all(members.map((query) => RunningQuery.open(query, environment)))
+    const running = await Promise.all(members.map((query) => RunningQuery.open(query, environment, options)))
     const ended = Promise.all(running.map((one) => one.run()))
     while (pending.length > 0) {
       await produce(kafka, pending.splice(0, CHUNK_SIZE))
@@ -130,7 +163,7 @@ it.each(RUNS)(
 
     for (const pair of pairs) {
       const expected = batchResult(events, pair.batch)
-      expect(expected.length, pair.name).toBeGreaterThan(10)
+      expect(expected.length, pair.name).toBeGreaterThan(5)
       expect.soft(await sinkResult(kafka, pair), pair.name).toEqual(expected)
     }
     expect(problems).toEqual([])

@@ -9,7 +9,7 @@ const ITEMS = 12
 const END_MS = Date.UTC(2019, 0, 1)
 
 export interface Event {
-  readonly topic: 'prices' | 'orders' | 'payments'
+  readonly topic: 'prices' | 'stock' | 'orders' | 'payments'
   readonly partition: number
   readonly id: number
   readonly item: number
@@ -21,6 +21,7 @@ export const DECLARATIONS: string = [
   'stream orders (id int key',
   'stream payments (id int key',
   'table prices (id int primary key',
+  'table stock (id int primary key',
 ]
   .map(
     (start) =>
@@ -46,6 +47,12 @@ export function generateEvents(seed: number, partitions: number): Event[] {
         partition: random.below(partitions),
         ts: nowMs - random.below(GRACE_MINUTES + 1) * MINUTE_MS,
       })
+  }
+  // Stock rows change their foreign key, and only some of their keys have a price. The amount 0 deletes a row.
+  for (let update = 0; update < 150; update++) {
+    const id = 1 + random.below(40)
+    const row = { id, item: random.below(ITEMS + 3), amount: random.below(10), ts: START_MS + update }
+    events.splice(update * 7, 0, { ...row, topic: 'stock', partition: id % partitions })
   }
   for (let partition = 0; partition < partitions; partition++)
     for (const topic of ['orders', 'payments'] as const)
@@ -110,6 +117,13 @@ export function generateQueries(seed: number): QueryPair[] {
         batch: `select item as k, id, ${price} from orders o`,
       }),
     ),
+    ...tableQueries(),
+    {
+      name: 'by_key',
+      kind: 'table',
+      streaming: `select id as k, windowstart as w, ${aggregates} from orders ${tumbling} group by id emit final`,
+      batch: `select id as k, ts / ${ms} * ${ms} as w, ${aggregates} from orders group by id, w`,
+    },
     {
       name: 'revenue',
       kind: 'table',
@@ -123,4 +137,27 @@ export function generateQueries(seed: number): QueryPair[] {
       batch: `select o.item as k, o.ts / ${ms} * ${ms} as w, count(*) from orders o left join payments p ${near} where p.id is null group by k, w`,
     },
   ]
+}
+
+function tableQueries(): QueryPair[] {
+  const current = (topic: string): string => `select id, item, amount, max(rowid) from main.${topic} group by id`
+  const tables = `with prices as (${current('prices')}), stock as (${current('stock')} having amount > 0)`
+  const join = (key: string, type: string, column: string): string =>
+    `select ${key} as k, s.amount as a, p.amount as b from stock s ${type} join prices p on s.${column} = p.id`
+  const selects = {
+    inner_tables: join('s.id', 'inner', 'id'),
+    left_tables: join('s.id', 'left', 'id'),
+    right_tables: join('p.id', 'right', 'id'),
+    full_tables: join('rowkey', 'full', 'id'),
+    inner_foreign_key: join('s.id', 'inner', 'item'),
+    left_foreign_key: join('s.id', 'left', 'item'),
+    filtered_table: 'select id as k, amount from stock where amount > 3',
+    grouped_table: 'select item as k, sum(amount) as v from stock group by item having count(*) > 0',
+  }
+  return Object.entries(selects).map(([name, select]) => ({
+    name,
+    kind: 'table',
+    streaming: `${select} emit changes`,
+    batch: `${tables} ${select.replace('rowkey', 'coalesce(s.id, p.id)')}`,
+  }))
 }
