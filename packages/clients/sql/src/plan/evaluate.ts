@@ -62,8 +62,9 @@ export function compileExpression<Input>(expression: Expression, resolver: Resol
   checkName(expression)
   const compile = (arg: Expression): CompiledExpression<Input> => compileExpression(arg, resolver)
   const given = expression.args.map(compile)
-  if (resolver.isTyped && !resolver.isLegacy) checkSpecialForm(expression, given)
-  const args = resolver.isTyped && !resolver.isLegacy ? withImplicitCasts(expression, given, compile) : given
+  const isStrict = resolver.isTyped && !resolver.isLegacy
+  if (isStrict) checkSpecialForm(expression, given)
+  const args = isStrict ? withImplicitCasts(expression, given, compile) : given
   const compiled = { isSampled: args.some((arg) => arg.isSampled), ...compileOperation(expression, args, resolver) }
   return containErrors(expression, compiled, resolver)
 }
