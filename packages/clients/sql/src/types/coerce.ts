@@ -35,7 +35,7 @@ export function coerceFields(value: JsonObject, fields: readonly Field[], path =
   for (const { name, type } of fields) {
     const field = Object.hasOwn(value, name)
       ? value[name]
-      : (byUpperCase ??= indexByUpperCase(value)).get(name.toUpperCase())
+      : (byUpperCase ??= indexByUpperCase(value)).get(upperCase(name))
     setField(result, name, coerce(field ?? null, type, path + name, unwrap))
   }
   return result
@@ -43,8 +43,22 @@ export function coerceFields(value: JsonObject, fields: readonly Field[], path =
 
 function indexByUpperCase(object: JsonObject): Map<string, Value> {
   const index = new Map<string, Value>()
-  for (const name in object) index.set(name.toUpperCase(), object[name]!)
+  for (const name in object) index.set(upperCase(name), object[name]!)
   return index
+}
+
+const MAX_CACHED_NAMES = 10_000
+const MAX_CACHED_NAME_LENGTH = 100
+const upperCaseNames = new Map<string, string>()
+
+/** Cached, because records repeat their field names, and `toUpperCase` creates a string that must be hashed again. */
+function upperCase(name: string): string {
+  const cached = upperCaseNames.get(name)
+  if (cached !== undefined) return cached
+  const upper = name.toUpperCase()
+  if (upperCaseNames.size >= MAX_CACHED_NAMES) upperCaseNames.clear()
+  if (name.length <= MAX_CACHED_NAME_LENGTH) upperCaseNames.set(name, upper)
+  return upper
 }
 
 function convert(value: Exclude<Value, null>, type: SqlType, path: string, unwrap?: Unwrap): Value {
