@@ -93,7 +93,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base', 'http', 'protocol', 'schema', 'client', 'service-kit', 'sql', 'platform'),
     tests: below('testing', 'server', 'host'),
-    entryPoints: ['/recorders', '/test-support'],
+    entryPoints: ['/recorders', '/streams-reports', '/test-support'],
   },
   // Streams programs are clients: they work with every Kafka cluster. Pure except for the directory of the state,
   // threads, and queries over HTTP.

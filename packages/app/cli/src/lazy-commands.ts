@@ -55,6 +55,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/group.ts')).group,
   },
   {
+    name: 'streams',
+    description: 'Streams applications: reset',
+    define: async () => (await import('./commands/streams.ts')).streams,
+  },
+  {
     name: 'dlq',
     description: 'dead letters: ls, show, redrive',
     define: async () => (await import('./commands/dlq.ts')).dlq,

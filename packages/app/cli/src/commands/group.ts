@@ -1,6 +1,13 @@
 /** `ottla group`: consumer groups, their lag and their offsets. */
 
-import { type GroupMember, type Kafka, type PartitionLag, partial, type ResetTarget } from '@ottla/client'
+import {
+  type GroupMember,
+  type Kafka,
+  type PartitionLag,
+  type PlannedOffset,
+  partial,
+  type ResetTarget,
+} from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
@@ -10,6 +17,7 @@ import { formatDuration, note, type OutputOptions, print, printRows, table, with
 import { withGroupSuggestions, withTopicSuggestions } from '../client/suggest.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
+import { couldBeInternal } from '../streams/application-topics.ts'
 
 export function group(command: Command): void {
   command.description('consumer groups: members, lag and offsets').addHelpText('after', EXAMPLES)
@@ -221,6 +229,16 @@ async function reset(
   const topics = named.length > 0 ? named : [...new Set(committed.map((one) => one.topic))]
   if (topics.length === 0) throw new CliError(`group "${groupId}" has read no topic yet. Name one with --topic`)
   const plan = await withTopicSuggestions(kafka, async () => await groups.planReset(groupId, topics, target))
+  printResetPlan(plan)
+  await warnOfStreamsState(kafka, groupId)
+  const changes = plan.filter(({ before, offset }) => before !== offset)
+  if (dryRun === true || changes.length === 0) return
+  await confirm(`This moves group ${groupId}`, yes)
+  await groups.commit(groupId, changes)
+  print(`group ${groupId} continues at these offsets\n`)
+}
+
+export function printResetPlan(plan: readonly PlannedOffset[]): void {
   print(
     table(plan, {
       TOPIC: (row) => row.topic,
@@ -230,11 +248,14 @@ async function reset(
       CHANGE: (row) => (row.before === null ? null : row.offset - row.before),
     }),
   )
-  const changes = plan.filter(({ before, offset }) => before !== offset)
-  if (dryRun === true || changes.length === 0) return
-  await confirm(`This moves group ${groupId}`, yes)
-  await groups.commit(groupId, changes)
-  print(`group ${groupId} continues at these offsets\n`)
+}
+
+async function warnOfStreamsState(kafka: Kafka, groupId: string): Promise<void> {
+  const topics = await kafka.admin().topics.list({ internal: true })
+  if (!topics.some(({ name }) => couldBeInternal(name, groupId))) return
+  note(
+    `warning: ${groupId} appears to be a Streams application. Its state is kept, so reprocessed records count twice. To start from empty state: ottla streams reset ${groupId}`,
+  )
 }
 
 function addDelete(command: Command): void {
@@ -249,6 +270,7 @@ function addDelete(command: Command): void {
         for (const groupId of groupIds) {
           await withGroupSuggestions(kafka, groupId, async () => await groups.describe(groupId))
         }
+        for (const groupId of groupIds) await warnOfStreamsState(kafka, groupId)
         await confirm(`This deletes ${groupIds.join(', ')} with the committed offsets`, options.yes)
         for (const groupId of await groups.delete(groupIds)) print(`deleted ${groupId}\n`)
       })

@@ -45,7 +45,7 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
 }
 
 /** Validates the report, because any producer can write arbitrary data to the topic. */
-function reportOf(value: string | null): Report | null {
+export function reportOf(value: string | null): Report | null {
   try {
     const report = JSON.parse(value ?? '') as Report & { readonly version: unknown }
     const isStep = ({ name, parents, topics, stores, records, rate, dropped, lag }: Step): boolean =>

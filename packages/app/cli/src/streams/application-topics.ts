@@ -1,0 +1,78 @@
+/**
+ * Finds the topics of a Streams application. Names alone cannot: `shop-eu-counts-changelog` may be the store `counts`
+ * of the application `shop-eu`, or the store `eu-counts` of `shop`.
+ */
+import { topicPolicy } from '@ottla/base/system-topics'
+import type { Kafka } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import { reportOf, reportTopic } from '@ottla/console/streams-reports'
+
+/** Each thread's last record is a tombstone, so the last report lies further back. */
+const REPORTS_TO_READ = 200
+
+export interface ApplicationTopics {
+  /** The existing topics that are named like internal topics of this application. */
+  readonly candidates: readonly string[]
+  /** The candidates that belong to it. */
+  readonly internal: readonly string[]
+  /** The candidates whose owner is unknown, each with another application that could have created it. */
+  readonly ambiguous: ReadonlyMap<string, string>
+  /** The existing topics that it reads, including internal ones. */
+  readonly sources: readonly string[]
+  /** Empty without a topology report. */
+  readonly sinks: readonly string[]
+}
+
+export async function findApplicationTopics(kafka: Kafka, applicationId: string): Promise<ApplicationTopics> {
+  const { groups, topics } = kafka.admin()
+  const names = (await topics.list({ internal: true })).map(({ name }) => name)
+  const reportSuffix = reportTopic('')
+  const reporters = names.flatMap((name) => (name.endsWith(reportSuffix) ? name.slice(0, -reportSuffix.length) : []))
+  const candidates = names.filter((name) => couldBeInternal(name, applicationId))
+  const committed = (await groups.committed(applicationId)).map(({ topic }) => topic)
+  const steps = reporters.includes(applicationId) ? await lastReportedSteps(kafka, applicationId) : []
+  const topicsOf = (type: string): string[] => steps.flatMap((step) => (step.type === type ? step.topics : []))
+  const [reportedSources, sinks] = [topicsOf('source'), topicsOf('sink')]
+  const read = new Set([...committed, ...reportedSources])
+  const found = { candidates, sinks, sources: names.filter((name) => read.has(name)) }
+  if (steps.length > 0) {
+    const changelogs = steps.flatMap(({ stores }) => stores.map((store) => `${applicationId}-${store}-changelog`))
+    const own = new Set([...changelogs, ...sinks.filter((topic) => reportedSources.includes(topic))])
+    return { ...found, internal: candidates.filter((name) => own.has(name)), ambiguous: new Map() }
+  }
+  const others = [...reporters, ...(await groups.list()).map(({ groupId }) => groupId)].filter(
+    (id) => id !== applicationId,
+  )
+  const ambiguous = new Map<string, string>()
+  for (const name of candidates) {
+    const other = others.find((id) => couldBeInternal(name, id))
+    if (other !== undefined) ambiguous.set(name, other)
+  }
+  return { ...found, internal: candidates.filter((name) => !ambiguous.has(name)), ambiguous }
+}
+
+/** True if the name fits a changelog, repartition or subscription topic of this application. */
+export function couldBeInternal(topic: string, applicationId: string): boolean {
+  const prefix = `${applicationId}-`
+  return (
+    topic.startsWith(prefix) &&
+    !topic.endsWith(reportTopic('')) &&
+    topicPolicy(topic.slice(prefix.length)).owner === 'Streams'
+  )
+}
+
+type Steps = NonNullable<ReturnType<typeof reportOf>>['steps']
+
+/** Empty once the reports have expired. */
+async function lastReportedSteps(kafka: Kafka, applicationId: string): Promise<Steps> {
+  const partition = { topic: reportTopic(applicationId), partition: 0 }
+  const { offsets } = kafka.admin()
+  const [[start], [end]] = await Promise.all([offsets.list([partition], 'start'), offsets.list([partition], 'end')])
+  const range = { ...partition, from: Math.max(start!.offset, end!.offset - REPORTS_TO_READ), to: end!.offset }
+  let steps: Steps = []
+  await readRanges(kafka, [range], async (records) => {
+    for (const { value } of records) steps = reportOf(value?.toString() ?? null)?.steps ?? steps
+    return null
+  })
+  return steps
+}
