@@ -18,6 +18,8 @@ export interface RestoreOptions {
   /** null: the state is only in memory. */
   readonly saved: SavedState | null
   readonly metrics: StreamsMetrics
+  /** Abandons the restore, which then rejects with the signal's reason. */
+  readonly signal?: AbortSignal
 }
 
 type RestoredTask = Pick<Task, 'partition' | 'stores' | 'tables' | 'codecs'>
@@ -31,7 +33,7 @@ export async function restore(
   options: RestoreOptions,
   restoredOffsets: ReadonlyMap<string, ChangelogPosition> | null = null,
 ): Promise<Map<string, ChangelogPosition>> {
-  const { kafka, applicationId, isolationLevel, saved } = options
+  const { kafka, applicationId, isolationLevel, saved, signal } = options
   const { partition, stores, tables } = task
   if (stores.size === 0) return new Map()
   const names = [...stores.keys()]
@@ -71,7 +73,9 @@ export async function restore(
       isolationLevel,
       maxPartitionFetchBytes: FETCH_BYTES,
       maxBatchRecords: MAX_BATCH_RECORDS,
+      ...(signal && { signal }),
     })
+    signal?.throwIfAborted()
     await saved?.endRestore(task)
   } catch (error) {
     saved?.dropRestore(task)

@@ -33,7 +33,7 @@ class StandbyTask {
   constructor(task: Task, options: RestoreOptions) {
     this.task = task
     this.#following = this.#follow(options).catch((error: unknown) => {
-      this.hasFailed = !this.#stop.signal.aborted
+      this.hasFailed = !this.#stop.signal.aborted && options.signal?.aborted !== true
       if (!this.hasFailed) return
       const reason = String(error)
       options.kafka.engine.world.logger.log('warn', 'a standby replica begins again, because it cannot be read', {

@@ -96,6 +96,7 @@ export class StreamThread {
   readonly #progress: GroupProgress | undefined
   readonly #tableBarrier: TableBarrier | undefined
   readonly #stopped = new AbortController()
+  readonly #closing = new AbortController()
   #nextIdleFlush = 0
   #passes = 0
   #transaction: Transaction | null = null
@@ -129,6 +130,7 @@ export class StreamThread {
       isolationLevel: this.#isolationLevel,
       saved: this.#savedState,
       metrics,
+      signal: this.#closing.signal,
     }
     this.#standbys = new Standbys({
       ...this.#restoreOptions,
@@ -192,6 +194,7 @@ export class StreamThread {
 
   /** Commits and leaves the group. */
   async close(): Promise<void> {
+    this.#closing.abort()
     // The `run` loop continues meanwhile, because it must release unprocessed records.
     await this.#consumer.close()
     this.#isClosed = true
@@ -483,7 +486,12 @@ export class StreamThread {
     const task = standby?.task ?? this.#newTask(part, partition)
     await task.codecs.prepare()
     await this.#readCommittedTimes(task)
-    await restore(task, this.#restoreOptions, standby?.offsets)
+    try {
+      await restore(task, this.#restoreOptions, standby?.offsets)
+    } catch (error) {
+      if (this.#closing.signal.aborted) return
+      throw error
+    }
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
     for (const { topic } of partitions)
       if ((await this.#progress?.writers.isInterleaved(topic)) === true) task.watermarks!.ceilings.set(topic, -1)
