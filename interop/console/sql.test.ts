@@ -122,3 +122,21 @@ select page, n from sessions emit changes`)
   await page.getByText(/^Session from \d+ Jan 2001/).waitFor()
   await check('session-record')
 })
+
+test('a query shows its skipped records, and can be paused and resumed', async () => {
+  const confirm = async (name: string): Promise<void> => {
+    await page.getByRole('button', { name }).click()
+    await page.getByRole('dialog').getByRole('button', { name }).click()
+  }
+  await run(`create stream typed (total int) with (kafka_topic = 'orders', value_format = 'json');
+create stream copied as select * from typed`)
+  await producer.send('orders', { value: 'not JSON' })
+  await row(/Running orders COPIED \S+ 0 .* 0 1 Pause/)
+  await confirm('Pause')
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+  await producer.sendBatch('orders', [order('EU', 1), order('US', 2)])
+  await row(/Paused orders COPIED \S+ 2 /)
+  await check('paused')
+  await confirm('Resume')
+  await row(/Running orders COPIED \S+ 0 /)
+})

@@ -67,6 +67,7 @@ export class Ottla {
     http: string
     registry: string
     connect: string
+    sql: string
     data: string | null
     clusterId: string
     readyMs: number

@@ -79,6 +79,7 @@ export type { EngineOptions } from './engine/options.ts'
 export { fetchControlResources, fetchSecurityContext } from './engine/security-context.ts'
 export {
   hasNoSchemas,
+  isAllowedOnCluster,
   mayAlterCluster,
   rightsOfTopics,
   type TopicRights,

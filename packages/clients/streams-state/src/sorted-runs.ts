@@ -38,6 +38,10 @@ export class SortedRuns {
     return new SortedRuns(file)
   }
 
+  get fileBytes(): number {
+    return this.#runEnds.at(-1) ?? 0
+  }
+
   /**
    * A value null deletes its key from the earlier runs. Resolves before the run is written, so the caller can collect
    * the next one meanwhile.
@@ -61,7 +65,7 @@ export class SortedRuns {
       at += ROW_HEADER_BYTES + buffer.write(key, at + ROW_HEADER_BYTES, 'latin1')
       if (value !== null) at = writeStored(buffer, at, id, value)
     }
-    this.#runEnds.push((this.#runEnds.at(-1) ?? 0) + size)
+    this.#runEnds.push(this.fileBytes + size)
     this.#writing = this.#append(buffer.subarray(0, size))
     // The caller of `written` gets the error.
     this.#writing.catch(() => {})

@@ -89,6 +89,11 @@ export class StateDir {
     return Math.min(MAX_BUFFER_BYTES, ALL_BUFFERS_BYTES / openDirs.size)
   }
 
+  /** The size of the bulk loads' files, which are unlinked and so appear in no directory listing. */
+  get temporaryBytes(): number {
+    return [...this.#runs.values()].reduce((sum, runs) => sum + runs.fileBytes, 0)
+  }
+
   /** Opens a table, or creates it. */
   table(name: string): StateTable {
     return new StateTable(name, this.#root.openDB({ name, ...BINARY_ENCODING }), this.checkpointOf(name))

@@ -11,6 +11,10 @@ export interface SqlPage {
 export interface SqlQueryRow {
   readonly id: string
   readonly statement: string
+  readonly isPaused: boolean
+  /** The records that the SQL server has dropped since it started. null without READ for the sources. */
+  readonly lateRecords: number | null
+  readonly skippedRecords: number | null
   /** Why the query has failed. null while it is running. */
   readonly failure: string | null
   /** Describes the last skipped record or failed expression. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { type CpuQuota, CpuQuotas } from '@ottla/base'
+import { type CpuQuota, CpuQuotas, type MetricRegistry } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { App } from '@ottla/http'
 import { Caller, type ImpersonationOptions } from '@ottla/service-kit'
@@ -27,9 +27,18 @@ export interface SqlServerOptions extends ImpersonationOptions {
    * Where persistent queries keep their state. Default: in memory. If the directory cannot be used, the server fails
    * to start, unless `onUnavailable` is set: it then receives the reason, and the state stays in memory.
    */
-  readonly stateDir?: { readonly path: string; readonly onUnavailable?: (reason: string) => void } | undefined
+  readonly stateDir?:
+    | {
+        readonly path: string
+        /** True if no other server or cluster uses the directory. */
+        readonly isExclusive?: boolean
+        readonly onUnavailable?: (reason: string) => void
+      }
+    | undefined
   /** The number of other servers that keep a copy of each partition's state. Default 0. */
   readonly numStandbyReplicas?: number | undefined
+  /** Builds the response of `/metrics`. */
+  readonly renderMetrics: (metrics: MetricRegistry) => Response
   readonly limits?: Partial<Limits> | undefined
 }
 
@@ -125,7 +134,8 @@ async function openStateDirectory(
 ): Promise<StateDirectory | null> {
   if (stateDir === undefined) return null
   try {
-    return await StateDirectory.open(join(stateDir.path, `${encodeURIComponent(clusterId)}-${new URL(ownUrl).port}`))
+    const name = `${encodeURIComponent(clusterId)}-${new URL(ownUrl).port}`
+    return await StateDirectory.open(stateDir.isExclusive === true ? stateDir.path : join(stateDir.path, name))
   } catch (error) {
     if (stateDir.onUnavailable === undefined) throw error
     stateDir.onUnavailable((error as Error).message)

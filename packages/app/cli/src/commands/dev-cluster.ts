@@ -56,8 +56,8 @@ export async function devCluster(options: DevOptions): Promise<void> {
   )
   const addresses = (): string[] => brokers.map(({ kafka }) => kafka)
   const clock = new NodeClock()
-  const logger = lineLogger(clock, 'warn', (line) => process.stderr.write(line))
-  const { registry, gateway, connect, sql } = await startDevServices(options, addresses, { clock, logger })
+  const world = { clock, logger: lineLogger(clock, 'warn', (line) => process.stderr.write(line)) }
+  const { registry, gateway, connect, sql } = await startDevServices({ ...options, dataDir: dir }, addresses, world)
   // Broker processes inherit these variables, through which their consoles find the services.
   process.env['OTTLA_REGISTRY'] = registry.url
   process.env['OTTLA_CONNECT'] = connect.url

@@ -78,7 +78,7 @@ export async function dev(options: DevOptions): Promise<void> {
   try {
     if (dataDir !== null && options.data === undefined) await ignoreByGit(dataDir)
     await createTopics(running.node.broker, topics)
-    services = await startServices(running, options, { clock, logger })
+    services = await startServices(running, { ...options, dataDir }, { clock, logger })
     applied = await applyProject?.([addressOf(running)], services)
   } catch (error) {
     await running.close()
@@ -122,7 +122,7 @@ function secondNodeCommand(options: DevOptions, port: number): string {
 
 async function startServices(
   running: RunningNode,
-  options: DevOptions,
+  options: Parameters<typeof startDevServices>[0],
   world: Parameters<typeof startDevServices>[2],
 ): Promise<DevServices> {
   const services = await startDevServices(options, () => [addressOf(running)], world)

@@ -13,7 +13,7 @@ vi.stubEnv('OTTLA_BROKERS', server.bootstrapServers)
 afterAll(async () => {
   await kafka.close()
   await server.stop()
-  await removeScratch()
+  removeScratch()
 })
 const orders = topic('orders', { key: string(), value: string() })
 await kafka.producer().sendBatch(

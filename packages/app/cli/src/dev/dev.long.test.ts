@@ -1,5 +1,5 @@
 /** `ottla dev` as a child process. */
-import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PeerConnection } from '@ottla/net'
 import {
@@ -41,6 +41,17 @@ describe('ottla dev', () => {
     node.child.kill('SIGTERM')
     expect((await node.ended).err).toMatch(/INFO +console: .* group=billing/)
   })
+
+  it('keeps the state of SQL queries in its data directory, and serves their metrics', async () => {
+    const data = scratchDir()
+    const node = new Ottla(['dev', ...ANY_PORTS, '--data', data, '--json', '--topic', 'orders:1'])
+    const { kafka, sql } = await node.json()
+    await output('sql', '-e', '-b', kafka, '--server', sql, 'create table n as select count(*) from orders; pause all')
+    await expect.poll(() => globSync('sql/**/data.mdb', { cwd: data }), { timeout: 20_000 }).toHaveLength(1)
+    expect(await (await fetch(`${sql}/metrics`)).text()).toContain('state="PAUSED"} 1')
+    node.child.kill('SIGTERM')
+    expect(await node.ended).toMatchObject({ code: 0 })
+  }, 60_000)
 
   it('applies the project file of its folder before it is ready', async () => {
     const cwd = scratchDir()

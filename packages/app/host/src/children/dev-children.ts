@@ -1,5 +1,6 @@
 /** The services of `ottla dev`, inside their child processes. */
 
+import { join } from 'node:path'
 import { type Address, formatAddress } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import type { AuditSink } from '@ottla/http'
@@ -23,6 +24,7 @@ export interface DevChildSettings {
   readonly runsConnectors: boolean
   /** The URL of the schema registry. */
   readonly registry: string
+  readonly dataDir: string | null
   readonly allowedOrigins: readonly string[]
 }
 
@@ -50,9 +52,15 @@ export async function openDevConnect(
   )
 }
 
-export async function openDevSql({ address, brokers, registry }: DevChildSettings, parent: Parent): Promise<Service> {
+export async function openDevSql(
+  { address, brokers, registry, dataDir }: DevChildSettings,
+  parent: Parent,
+): Promise<Service> {
   const ownUrl = `http://${formatAddress(address)}`
-  return withAudit(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl }), parent)
+  // lmdb is optional. Without it, the error of a query that outgrows the memory explains the alternative.
+  const stateDir =
+    dataDir === null ? undefined : { path: join(dataDir, 'sql'), isExclusive: true, onUnavailable: () => {} }
+  return withAudit(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl, stateDir }), parent)
 }
 
 /** Sends changes to a broker's audit log. These services have no users, and only this machine reaches them. */

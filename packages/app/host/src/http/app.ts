@@ -1,6 +1,7 @@
 /** The routes common to all ports, and the guard that protects the other routes. */
 
 import type { RequestListener } from 'node:http'
+import type { MetricRegistry } from '@ottla/base'
 import { createApp, respond, toRequestListener } from '@ottla/http'
 import { errorResponse, HttpError } from '@ottla/http/light'
 import { isLoopback, PROMETHEUS_CONTENT_TYPE, prometheusText } from '@ottla/server'
@@ -10,15 +11,21 @@ import type { HttpOptions } from './server.ts'
 const text = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
 const methodNotAllowed = (): Response => text(405, 'only GET and HEAD')
 
+export function renderMetrics(metrics: MetricRegistry): Response {
+  return respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
+}
+
 export function serverListener(options: HttpOptions): RequestListener {
   const { host, metrics, notHealthy, notReady, checkReader, fallback } = options
   const isLoopbackOnly = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const app = createApp()
   app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request has failed')))
-  app.get('/metrics', async ({ env: { incoming } }) => {
+  app.get('/metrics', async ({ req, env }) => {
+    const { incoming } = env
     const refused = isLoopbackOnly ? metricsRejectionReason(incoming) : null
     if (refused !== null) return text(403, refused)
-    return (await checkReader?.(incoming)) ?? respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
+    if (options.forwardsMetrics === true && fallback !== undefined) return await (await fallback()).fetch(req.raw, env)
+    return (await checkReader?.(incoming)) ?? renderMetrics(metrics)
   })
   app.get('/healthz', () => {
     const fault = notHealthy?.() ?? null

@@ -35,6 +35,8 @@ export interface HttpOptions {
   /** Liveness: returns null if the process is healthy, otherwise the reason. Default: always healthy. */
   readonly notHealthy?: () => string | null
   readonly notReady: () => Readiness
+  /** True if the app authorizes and serves `/metrics` itself. */
+  readonly forwardsMetrics?: boolean
   /** Authorizes `/metrics`: resolves to an error response, or to null if allowed. Default: no authorization. */
   readonly checkReader?: (request: IncomingMessage) => Promise<Response | null>
   /** Behind a reverse proxy, an authenticated port accepts any `Host`. */

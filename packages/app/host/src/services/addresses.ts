@@ -13,6 +13,7 @@ export const SQL_PORT_OPTIONS = {
   maxConnections: 1000,
   hasLongRequests: true,
   hasHttp2: true,
+  forwardsMetrics: true,
 } as const
 
 export function defaultRegistry(): string {

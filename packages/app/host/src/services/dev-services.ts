@@ -50,7 +50,8 @@ export async function startDevServices(
     connector,
     connectors,
     allowOrigin = [],
-  }: DevServiceOptions,
+    dataDir,
+  }: DevServiceOptions & { readonly dataDir: string | null },
   brokers: () => readonly string[],
   world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
@@ -67,6 +68,7 @@ export async function startDevServices(
           connectors: connector,
           runsConnectors: connectors,
           registry: registry.url,
+          dataDir,
           allowedOrigins: allowOrigin,
         })
         const child = new ChildService({ name, settings, functions, ...world })

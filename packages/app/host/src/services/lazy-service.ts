@@ -22,6 +22,7 @@ type PortOptions =
   | 'hasHttp2'
   | 'isBehindProxy'
   | 'checkReader'
+  | 'forwardsMetrics'
   | 'mayUseOtherPort'
 
 export interface LazyServiceOptions extends Pick<HttpOptions, PortOptions> {

@@ -32,12 +32,14 @@ export async function startSql(options: SqlServiceOptions): Promise<LazyService<
 export async function openSql(settings: SqlSettings & { readonly ownUrl: string }): Promise<SqlServer> {
   const { SqlServer: Opened } = await import('@ottla/sql-server')
   const { registryOptions } = await import('@ottla/service-kit')
+  const { renderMetrics } = await import('../http/app.ts')
   const { cluster, limits, sessionTimeoutMs, ownUrl, registry = defaultRegistry() } = settings
   const own: KafkaOptions = { ...cluster, clientId: 'ottla-sql', callTimeoutMs: 60_000, missingTopicTimeoutMs: 5000 }
   return await Opened.start({
     ...(await impersonationOptions({ ...settings, registry }, 'ottla-sql')),
     kafka: new Kafka({ ...own, registry: registryOptions(registry, ownLogin(cluster)) }),
     ownUrl: ownUrl.replace(/\/$/, ''),
+    renderMetrics,
     limits,
     sessionTimeoutMs,
     stateDir: settings.stateDir,

@@ -225,6 +225,13 @@ async function planInsert(
       `the query has the columns ${formatColumns(actual)}, but ${sink.name} has ${formatColumns(expected)}`,
     )
   }
+  // The application id does not reveal this duplicate if a source or the sink has been replaced since.
+  const { writers } = catalog.queriesOf(sink.name)
+  const sum = checksum(text)
+  for (const writer of writers) {
+    if ((await withQuota(environment.cpu, () => checksum(writer.statement))) === sum)
+      throw new SqlError(`this query runs already as ${writer.id}`)
+  }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
   return await buildQuery({ id, statement: text, ownsSink: false, sources, sink, dialect }, select, environment)
 }

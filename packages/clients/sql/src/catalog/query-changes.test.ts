@@ -100,6 +100,12 @@ it('appends a column to a source in use, which a join can never use', async () =
   await expect(catalogAfter(T, catalog)).rejects.toThrow('in use by CSAS_O_4: the column W would be removed')
 })
 
+it('does not start a second copy of an insert after its source was replaced', async () => {
+  const insert = 'insert into r select k as j, a as c from s;'
+  const catalog = await catalogAfter(SOURCES + insert + S.replace('b int', 'b int, d int'))
+  await expect(catalogAfter(insert, catalog)).rejects.toThrow('runs already as INSERTQUERY_4')
+})
+
 it('keeps the dialect', async () => {
   const sources = await catalogAfter(SOURCES)
   const legacy = sources.with((await draftCommand(parse(FILTER) as Change, sources, environment, 1))!)

@@ -109,6 +109,11 @@ export class KafkaStreams {
     await this.#stateDir?.close()
   }
 
+  /** @internal The disk space that this thread's restores use in addition to the files in `stateDir`. */
+  get temporaryDiskBytes(): number {
+    return this.#stateDir?.temporaryBytes ?? 0
+  }
+
   /** @internal Waits for all members to process the existing records. See `GroupProgress.untilProcessed`. */
   async caughtUp(signal: AbortSignal, extent: 'records' | 'watermarks'): Promise<void> {
     const { kafka, applicationId, watermarks } = this.#options

@@ -67,12 +67,16 @@ async function page(call: Call): Promise<SqlPage> {
       topic,
       columns: columns.map((one) => one.name),
     })),
-    queries: queries.map(({ id, queryString, error, problems, sourceKafkaTopics, sinkKafkaTopics, applicationId }) => {
+    queries: queries.map((query) => {
+      const { id, queryString, error, problems, sourceKafkaTopics, sinkKafkaTopics, applicationId } = query
       const group = snapshot.groups.get(applicationId)
-      const unread = group === undefined || group.lag?.length === 0 ? null : totalLag(group)
+      const unread = group === undefined || group.lag?.length === 0 ? query.lag : totalLag(group)
       return {
         id,
         statement: queryString,
+        isPaused: query.state === 'PAUSED',
+        lateRecords: query.lateRecords,
+        skippedRecords: query.skippedRecords,
         failure: error,
         problem: problems.at(-1) ?? null,
         reads: sourceKafkaTopics,

@@ -5019,6 +5019,30 @@ export const schemas: Readonly<Record<string, object>> = {
       "statement": {
         "type": "string"
       },
+      "isPaused": {
+        "type": "boolean"
+      },
+      "lateRecords": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The records that the SQL server has dropped since it started. null without READ for the sources."
+      },
+      "skippedRecords": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
       "failure": {
         "anyOf": [
           {
@@ -5092,6 +5116,9 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "id",
       "statement",
+      "isPaused",
+      "lateRecords",
+      "skippedRecords",
       "failure",
       "problem",
       "reads",

@@ -26,6 +26,7 @@ import { mayShadow, shadowedTopics } from '../statements/names.ts'
 import { Rights } from '../statements/rights.ts'
 import { BodyWriter } from './body-writer.ts'
 import { insertStream, Target } from './inserts.ts'
+import { metricsResponse } from './metrics.ts'
 import { outputFor, typeFor } from './outputs.ts'
 import { bodyOf, Properties, type SqlContext, Variables, withCall, withProperties } from './requests.ts'
 
@@ -49,6 +50,7 @@ const routes: readonly Route[] = [
   { method: 'POST', path: '/inserts-stream', body: Target, run: (call, c) => insertStream(c, call).then(alreadySent) },
   { method: 'POST', path: '/close-query', body: Close, run: closeQuery },
   { method: 'GET', path: '/status/:type/:entity/:action', run: commandStatus },
+  { method: 'GET', path: '/metrics', run: metricsResponse },
   { method: 'GET', path: '/sources', run: visibleSources },
   { method: 'POST', path: '/caught-up', run: async (call) => ({ isCaughtUp: await caughtUp(call) }) },
 ]

@@ -124,7 +124,8 @@ class Runner {
   async #watchState({ memory, disk }: Accounts, signal: AbortSignal): Promise<void> {
     const { directory, environment } = this.#options
     for (let charged = 0; !signal.aborted; ) {
-      const bytes = (await directory?.sizeOf(this.applicationId)) ?? 0
+      const storeBytes = (await directory?.sizeOf(this.applicationId)) ?? 0
+      const bytes = storeBytes + (this.running?.streams.temporaryDiskBytes ?? 0)
       disk.resize(bytes - charged)
       charged = bytes
       disk.check()

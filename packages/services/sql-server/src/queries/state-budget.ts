@@ -17,7 +17,7 @@ interface Usage {
 }
 
 const ADVICE = {
-  memory: 'Raise max.state.bytes, or keep the state on disk with `ottla sql server --state-dir`',
+  memory: 'Raise max.state.bytes, or keep the state on disk with `npm install lmdb@3` and a state or data directory',
   disk: 'Raise max.state.disk.bytes',
 }
 

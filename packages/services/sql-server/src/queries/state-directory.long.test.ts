@@ -65,6 +65,25 @@ it('fails only the query that exceeds its disk limit', { timeout: 90_000 }, asyn
   expect(databasesIn(stateDir)).toHaveLength(1)
 })
 
+it('abandons a restore whose temporary files exceed the disk limit', async () => {
+  const { sql, kafka, first, another } = await setUp(
+    {},
+    { stateDir: newStateDir(), limits: { stateDiskBytes: 5_000_000 } },
+  )
+  await sql.execute(ORDERS + SALES)
+  await sql.caughtUp()
+  const changelog = `${(await queriesOf(sql))[0]!.applicationId}-results-changelog`
+  await first.close()
+  const value = JSON.stringify('x'.repeat(900_000))
+  const producer = kafka.producer()
+  for (let n = 0; n < 80; n++) await producer.send(changelog, { partition: 0, key: `${n}`, value })
+  // The open transaction keeps the restore from finishing, so none of this reaches the database.
+  const transaction = await kafka.producer({ transactionalId: 'open' }).beginTransaction()
+  await transaction.send(changelog, { partition: 0, key: 'last', value: '1' })
+  const next = new SqlClient(await another())
+  await expect.poll(async () => (await queriesOf(next))[0]!.error, SOON).toMatch('max.state.disk.bytes')
+}, 90_000)
+
 it('takes over from a standby replica without reading the changelog again', async () => {
   const { sql, kafka, first, another } = await setUp({}, { stateDir: newStateDir(), numStandbyReplicas: 1 })
   const second = await another()

@@ -1,6 +1,4 @@
 /** `show`, `describe` and `explain` in the shapes of ksqlDB, with only what the caller may see. */
-import { forEachConcurrently } from '@ottla/base'
-import { type Kafka, KafkaError } from '@ottla/client'
 import {
   type Column,
   type InspectionResult,
@@ -13,11 +11,9 @@ import {
 } from '@ottla/sql'
 import type { Entity, EntityBody, FieldInfo, QueryInfo, SchemaInfo, SourceInfo } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
+import { lagsOf, statusOf } from '../queries/status.ts'
 import { authorizeReplacement, catalogFor, namesIn } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
-
-const CONCURRENT_LAG_REQUESTS = 16
-const LAG_TIMEOUT_MS = 2000
 
 type Inspection = Extract<Statement, { type: 'show' | 'describe' | 'describe function' | 'explain' }>
 
@@ -34,11 +30,7 @@ export async function inspectionResponse(
   const infoOf = (query: PersistentQuery): QueryInfo => {
     const { id, statement, sink, sources, applicationId } = query
     const { error: failure, problems, losses } = runners.stateOf(id)
-    // The query does not fail on a missing topic: it waits.
-    const missing = sources.find(({ topic }) => rights.isMissing(topic))?.topic
-    const error =
-      failure ?? (missing === undefined ? null : `the topic ${missing} is deleted. Create it again, or end the query`)
-    const state = query.isPaused === true ? 'PAUSED' : error === null ? 'RUNNING' : 'ERROR'
+    const { state, error } = statusOf(query, failure, rights)
     const maySeeCounts = call.caller.id === '' || sources.every(({ topic }) => rights.mayRead(topic))
     // Error messages can contain record values.
     const maySeeErrors = !query.unmask && maySeeCounts
@@ -69,23 +61,6 @@ export async function inspectionResponse(
 
 function statusColumns({ id, state, lag, lateRecords, skippedRecords, error }: QueryInfo) {
   return { id, state, lag, late: lateRecords, skipped: skippedRecords, error }
-}
-
-/** By query id. Omits a lag that cannot be determined, because the list is needed most during an outage. */
-async function lagsOf(queries: readonly PersistentQuery[], kafka: Kafka): Promise<Map<string, number>> {
-  const lags = new Map<string, number>()
-  await forEachConcurrently(queries, CONCURRENT_LAG_REQUESTS, async ({ id, applicationId }) => {
-    try {
-      const partitions = await kafka.admin().groups.lag(applicationId, { totalTimeoutMs: LAG_TIMEOUT_MS })
-      lags.set(
-        id,
-        partitions.reduce((sum, { lag }) => sum + lag, 0),
-      )
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error
-    }
-  })
-  return lags
 }
 
 function topicsIn(found: InspectionResult): string[] {

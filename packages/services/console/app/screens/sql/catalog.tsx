@@ -17,14 +17,47 @@ const topicLinks = (topics: readonly string[]): VNode[] =>
     </span>
   ))
 
-async function terminate(id: string): Promise<void> {
+async function control(action: 'pause' | 'resume' | 'terminate', id: string): Promise<void> {
   const request = {
     method: 'POST',
-    body: { statements: `terminate \`${id}\`` },
+    body: { statements: `${action} \`${id}\`` },
     signal: new AbortController().signal,
   } as const
   await readLines('/api/sql', request, () => {})
   changes.dispatchEvent(new Event('change'))
+}
+
+/** A query that keeps up is only a few commits behind. */
+const CATCH_UP_LAG_MS = 10_000
+
+function status({ isPaused, failure, lagMs }: SqlQueryRow): VNode {
+  if (isPaused) return <span class="is warn">Paused</span>
+  if (failure !== null) return <span class="is bad">Failed</span>
+  return (lagMs ?? 0) > CATCH_UP_LAG_MS ? <span class="is warn">Catching up</span> : <span class="is ok">Running</span>
+}
+
+const dropped = (records: number | null): VNode => (
+  <span class={records ? 'warn-text' : undefined}>{count(records)}</span>
+)
+
+function actions({ id, statement, isPaused }: SqlQueryRow): VNode {
+  return (
+    <>
+      {isPaused ? (
+        <Action key="resume" label="Resume" kind="small" title={`Resume ${id}`} run={() => control('resume', id)}>
+          <p>The query continues where it was paused.</p>
+        </Action>
+      ) : (
+        <Action key="pause" label="Pause" kind="small" title={`Pause ${id}`} run={() => control('pause', id)}>
+          <p>The query stops processing on all servers, and keeps its offsets and state.</p>
+        </Action>
+      )}{' '}
+      <Action label="Terminate" kind="small" title={`Terminate ${id}`} run={() => control('terminate', id)}>
+        <p>The query stops, and its state is deleted. Its topic keeps the results.</p>
+        <p class="notes">{statement}</p>
+      </Action>
+    </>
+  )
 }
 
 const queryColumns: readonly Column<SqlQueryRow>[] = [
@@ -37,27 +70,15 @@ const queryColumns: readonly Column<SqlQueryRow>[] = [
       </a>
     ),
   },
-  {
-    id: 'status',
-    head: 'Status',
-    cell: ({ failure }) => (failure === null ? <span class="is ok">Running</span> : <span class="is bad">Failed</span>),
-  },
+  { id: 'status', head: 'Status', cell: status },
   { id: 'reads', head: 'Reads', kind: 'wide cut', cell: ({ reads }) => topicLinks(reads) },
   { id: 'writes', head: 'Writes', kind: 'wide cut', cell: ({ writes }) => topicLinks(writes) },
   { id: 'speed', head: 'Records/s', kind: 'n wide', cell: ({ perSecond }) => rate(perSecond) },
   { id: 'unread', head: 'Lag', kind: 'n', cell: ({ unread }) => count(unread) },
   { id: 'behind', head: 'Time lag', kind: 'n wide', cell: ({ lagMs }) => <TimeLag ms={lagMs} /> },
-  {
-    id: 'end',
-    head: 'Action',
-    kind: 'n wide',
-    cell: ({ id, statement }) => (
-      <Action label="Terminate" kind="small" title={`Terminate ${id}`} run={() => terminate(id)}>
-        <p>The query stops, and its state is deleted. Its topic keeps the results.</p>
-        <p class="notes">{statement}</p>
-      </Action>
-    ),
-  },
+  { id: 'late', head: 'Late', kind: 'n wide', cell: ({ lateRecords }) => dropped(lateRecords) },
+  { id: 'skipped', head: 'Skipped', kind: 'n wide', cell: ({ skippedRecords }) => dropped(skippedRecords) },
+  { id: 'end', head: 'Actions', kind: 'n wide', cell: actions },
 ]
 
 export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] }): VNode {
