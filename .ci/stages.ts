@@ -219,6 +219,7 @@ export const stages: readonly Stage[] = [
   interop('security/tokens', 30, { requiredBy: SECURITY }),
   interop('sql/clients', 25, { requiredBy: SQL }),
   interop('sql/kills', 90, { requiredBy: SQL }),
+  interop('sql/recovery', 120),
   interop('sql/datasets', 40),
   interop('sql/query-validation', 240),
   interop('sql/tutorials', 120),

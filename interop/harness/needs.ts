@@ -90,6 +90,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'sql/datasets': ['npm-datasets'],
   'sql/kills': [],
   'sql/query-validation': [],
+  'sql/recovery': [],
   'sql/tutorials': [],
   'security/acls': ['kafka'],
   'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],

@@ -3,19 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { type Row, SqlClient } from '@ottla/sql/client'
+import type { Row } from '@ottla/sql/client'
 import { expect, onTestFinished, test } from 'vitest'
-import { type Child, killChild, sleep, stopChild, until } from '../harness/process.ts'
-import { freshStart, ottlaChild } from '../harness/targets/ottla.ts'
+import { killChild, sleep, until } from '../harness/process.ts'
+import { freshStart } from '../harness/targets/ottla.ts'
+import { rowsOf, startSqlServer } from './server.ts'
 
 const KILLS = 10
 const REGIONS = 12
-
-async function rowsOf(client: SqlClient, sql: string): Promise<Row[]> {
-  const rows: Row[] = []
-  for await (const event of client.query(sql)) if (event.type === 'rows') rows.push(...event.rows)
-  return rows
-}
 
 test('ten kills lose no order, and count none twice', { timeout: 400_000 }, async () => {
   const broker = await freshStart({
@@ -26,28 +21,8 @@ test('ten kills lose no order, and count none twice', { timeout: 400_000 }, asyn
   await using kafka = new Kafka({ brokers: [broker.bootstrap], logger: 'error' })
   const stateDir = mkdtempSync(join(tmpdir(), 'ottla-sql-'))
   onTestFinished(() => rmSync(stateDir, { recursive: true }))
-  const start = async (): Promise<{ child: Child; client: SqlClient }> => {
-    const child = ottlaChild([
-      'sql',
-      'server',
-      '-b',
-      broker.bootstrap,
-      '--port',
-      '0',
-      '--state-dir',
-      stateDir,
-      '--set',
-      'session.timeout.ms=2000',
-    ])
-    onTestFinished(async () => void (await stopChild(child)))
-    const url = await until(
-      'the server',
-      60_000,
-      () => /http:\S+(?=\n)/.exec(child.output())?.[0],
-      () => child.output(),
-    )
-    return { child, client: new SqlClient({ url }) }
-  }
+  const start = () =>
+    startSqlServer(['-b', broker.bootstrap, '--port', '0', '--state-dir', stateDir, '--set', 'session.timeout.ms=2000'])
   const servers = await Promise.all([start(), start()])
   await servers[0].client.execute(`
     create stream orders (region string, total bigint) with (kafka_topic = 'orders', partitions = 4, value_format = 'json');
