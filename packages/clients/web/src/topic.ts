@@ -152,7 +152,8 @@ export class WebTopic<K, V> {
   /**
    * Maintains a map of each key's latest value. Calls `onChange` once it is loaded, and after each change. Resolves
    * when `signal` aborts. Keys other than strings and numbers are stored as JSON. A record with an `error` is passed to
-   * `onChange` without changing the map.
+   * `onChange` without changing the map. With `keyWindow`, each window has its own entry, under the JSON of
+   * `{ key, window }`.
    */
   async table(
     onChange: (table: ReadonlyMap<K extends object ? string : K, V>, record?: WebRecord<K, V>) => void,
@@ -165,7 +166,8 @@ export class WebTopic<K, V> {
       onChange(table)
     }
     for await (const record of this.events({ ...options, from: 'state', onReady })) {
-      const { key, value, error } = record
+      const { window, value, error } = record
+      const key = window === undefined ? record.key : { key: record.key, window }
       const name = (typeof key === 'object' ? stringify(key) : key) as never
       if (error === undefined && value === null) table.delete(name)
       else if (error === undefined) table.set(name, value!)

@@ -91,3 +91,22 @@ it('receives from a share group', async () => {
     .toBeGreaterThan(1)
   expect((await jobs.receive('g')).records[0]).toMatchObject({ value: 2, deliveryCount: 2 })
 })
+
+it('keeps a table entry for each window of a key', async () => {
+  await using cluster = await startKafka({ gateway: true, topics: ['a'] })
+  const gateway = new Gateway({ url: cluster.gatewayUrl })
+  const inWindow = (start: number): Uint8Array => Uint8Array.of(0x78, 0, 0, 0, 0, 0, 0, 0, start)
+  await gateway.topic<Uint8Array>('a', { keyFormat: 'binary' }).sendBatch([
+    { key: inWindow(1), value: 10 },
+    { key: inWindow(2), value: 20 },
+    { key: inWindow(1), value: null },
+  ])
+  const stop = new AbortController()
+  const entries: unknown[] = []
+  const onChange = (table: Iterable<unknown>): void => {
+    entries.push(...table)
+    stop.abort()
+  }
+  await gateway.topic('a', { keyWindow: 'time' }).table(onChange, { signal: stop.signal })
+  expect(entries).toEqual([['{"key":"x","window":{"start":2,"end":null}}', 20]])
+})
