@@ -107,6 +107,16 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     this.#fetcher.wake()
   }
 
+  /**
+   * @internal Like `position`, but never past a record that is unresolved. `position` already counts a batch that is
+   * still on its way to the handler, or back from it.
+   */
+  resolvedPosition(partition: TopicPartition): number | null {
+    const { hasActiveBatch, processed, position } = this.#requirePartition(partition)
+    const offset = hasActiveBatch ? processed : position
+    return offset < 0 ? null : offset
+  }
+
   /** @internal */
   isAssigned({ topic, partition }: TopicPartition): boolean {
     return this.#fetcher.partitions.has(keyOf(topic, partition))

@@ -92,7 +92,7 @@ export class ActiveTask {
   }
 
   #positionOf(input: RecordQueue, consumer: Consumer): number | null {
-    if (consumer.isAssigned(input)) return input.head?.offset ?? consumer.position(input)
+    if (consumer.isAssigned(input)) return input.head?.offset ?? consumer.resolvedPosition(input)
     throw new KafkaError(
       'UNKNOWN_MEMBER_ID',
       `the group has removed this member, so it cannot commit the task ${this.id}`,
