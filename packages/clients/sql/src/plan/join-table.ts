@@ -3,6 +3,7 @@ import { partitionOfKey, type Serde, string } from '@ottla/client'
 import { type KStream, type KTable, keyValueStore, type Processor } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
+import type { Context } from './context.ts'
 import type { Row } from './row.ts'
 
 type KeyOf = (row: Row) => string
@@ -21,6 +22,19 @@ function storeOptions(
     store: `${name}-table`,
     ...(isVersioned && VERSIONED),
   }
+}
+
+/** The table that a stream joins. `isSecondaryKey` is true if its rows have a primary key other than the join key. */
+export function lookupTable(
+  rows: KStream<string, Row>,
+  keyOf: KeyOf,
+  name: string,
+  isSecondaryKey: boolean,
+  { firstVersionTime, dialect }: Context,
+): KTable<string, Row> {
+  const isVersioned = firstVersionTime !== undefined
+  if (!isSecondaryKey) return newestRows(rows, keyOf, name, isVersioned)
+  return isVersioned && dialect >= 3 ? indexedRows(rows, keyOf, name) : currentRows(rows, keyOf, name, isVersioned)
 }
 
 /** A tombstone has no columns, so it deletes a row only if the join is on the key. */
@@ -63,7 +77,7 @@ function changesByJoinKey(rows: KStream<string, Row>, keyOf: KeyOf, name: string
 }
 
 /** For a temporal join on a column other than the primary key. */
-export function indexedRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+function indexedRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
   // JSON contains no line break.
   const separator = '\n'
   const index = {
@@ -90,12 +104,7 @@ export function indexedRows(rows: KStream<string, Row>, keyOf: KeyOf, name: stri
 }
 
 /** For a join with the current rows on a column other than the primary key. Versioned only before dialect 3. */
-export function currentRows(
-  rows: KStream<string, Row>,
-  keyOf: KeyOf,
-  name: string,
-  isVersioned = false,
-): KTable<string, Row> {
+function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string, isVersioned = false): KTable<string, Row> {
   const applyChange = (_key: string, change: Change, all: readonly Change[]): Change[] => {
     // A keyless row is never removed, so older rows can be discarded.
     const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])

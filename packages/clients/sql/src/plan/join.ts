@@ -7,7 +7,7 @@ import type { Expression, Join } from '../language/syntax.ts'
 import { commonType, typeText } from '../types/type.ts'
 import { type Context, identity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression } from './evaluate.ts'
-import { currentRows, indexedRows, newestRows } from './join-table.ts'
+import { lookupTable, newestRows } from './join-table.ts'
 import { implicitName } from './projection.ts'
 import type { Row, Rows } from './row.ts'
 import { columnIdentity, type Scope } from './scope.ts'
@@ -43,7 +43,7 @@ export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'):
 
 /** Joins the source at index `at` to the relation. */
 export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: number, context: Context): KeyedRelation {
-  const { scope, read, firstVersionTime } = context
+  const { scope, read } = context
   const source = scope.sources[at]!
   const name = `join-${at}`
   const refuse = (problem: string): never => {
@@ -93,9 +93,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
   if (source.kind === 'stream' && isTyped(source))
     refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
   if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
-  const byColumn = firstVersionTime !== undefined && context.dialect >= 3 ? indexedRows : currentRows
-  const toTable = source.kind === 'table' && !isOnKey ? byColumn : newestRows
-  const table = toTable(read(at), rightKey, name, firstVersionTime !== undefined)
+  const table = lookupTable(read(at), rightKey, name, source.kind === 'table' && !isOnKey, context)
   const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, at, context))
   return { relation: { stream }, keys: [key] }
 }

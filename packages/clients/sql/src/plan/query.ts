@@ -84,15 +84,14 @@ function rowResolver(scope: Scope, { dialect, now, onProblem }: PlanOptions): Re
   }
 }
 
-function plan(parsed: Select, options: PlanOptions): QueryPlan {
+function contextFor(select: Select, options: PlanOptions): Context {
   const { sources, read, onProblem, onSteps, lifetime, firstVersionTime, dialect = DIALECT } = options
-  const scope = new Scope(parsed, sources)
-  const select = scope.isTyped ? parsed : withWindowStart(parsed)
+  const scope = new Scope(select, sources)
   const builder = new StreamsBuilder({ value: typedJson })
   if (lifetime !== 'persistent') builder.assumeSingleTask()
   const resolver = rowResolver(scope, options)
   const isBatch = lifetime === 'ends' && select.emit === null
-  const base: Context = {
+  return {
     dialect,
     sourcePartitioner:
       lifetime === 'persistent' && dialect >= 3 && sources.length === 1 ? sourcePartitioner(sources[0]!) : undefined,
@@ -106,6 +105,13 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
     isBatch,
     firstVersionTime,
   }
+}
+
+function plan(parsed: Select, options: PlanOptions): QueryPlan {
+  const { lifetime } = options
+  const base = contextFor(parsed, options)
+  const { builder, scope } = base
+  const select = scope.isTyped ? parsed : withWindowStart(parsed)
   const [first, isGrouped] = [scope.sources[0]!, hasGroups(select)]
   const kind = isGrouped ? 'table' : first.kind
   checkClauses(select, kind, lifetime)
