@@ -56,6 +56,11 @@ export async function isInterleaved(topic: string, catalog: Catalog, kafka: Kafk
   }
 }
 
+/** True if a query is paused, or may have to wait for one that is. */
+export function dependsOnPaused(query: PersistentQuery, catalog: Catalog): boolean {
+  return [query, ...query.sources.flatMap(({ topic }) => writersOf(topic, catalog))].some(({ isPaused }) => isPaused)
+}
+
 /** The queries that feed a topic, directly or not, each after those that feed it. */
 function writersOf(topic: string, catalog: Catalog): PersistentQuery[] {
   const sorted: PersistentQuery[] = []

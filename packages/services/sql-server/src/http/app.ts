@@ -14,6 +14,7 @@ import {
 } from '@ottla/http'
 import { alreadySent, type Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
+import { dependsOnPaused } from '@ottla/sql'
 import { CLUSTER_HEADER } from '@ottla/sql/client'
 import * as v from 'valibot'
 import type { Call } from '../call.ts'
@@ -178,7 +179,8 @@ async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
     caller.kafka,
     queries.map(({ sink }) => sink.topic),
   )
-  const isActive = (id: string): boolean => log.catalog.queries.has(id) && !log.catalog.queries.get(id)!.isPaused
+  const isActive = (id: string): boolean =>
+    log.catalog.queries.has(id) && !dependsOnPaused(log.catalog.queries.get(id)!, log.catalog)
   const timeout = new AbortController()
   const timer = options.clock.schedule(limits.clientTimeoutMs, () => timeout.abort())
   const until = AbortSignal.any([signal, timeout.signal])

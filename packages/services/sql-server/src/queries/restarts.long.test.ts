@@ -63,6 +63,15 @@ it('stays paused on all servers, through a replacement and a restart', async () 
   expect(await valuesOf(restarted, 'select * from sales')).toEqual(['EU,5', 'US,4'])
 }, 120_000)
 
+it('does not make a client wait for a query that depends on a paused one', async () => {
+  const { sql } = await setUp()
+  await sql.execute(`${ORDERS + SALES} create stream shares as
+    select o.region, s.total from orders o join sales s on o.region = s.region; pause ctas_sales_1; ${inserts('EU')}`)
+  await sql.caughtUp(AbortSignal.timeout(SOON.timeout))
+  await sql.execute('resume all')
+  expect(await valuesOf(sql, 'select * from shares')).toEqual(['EU,1'])
+}, 60_000)
+
 it('makes no record late by a pause that is longer than the idle timeout', async () => {
   const { sql } = await setUp()
   const at = (time: number): string =>
