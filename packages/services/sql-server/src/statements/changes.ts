@@ -12,6 +12,7 @@ import {
 import type { EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
+import type { Limits } from '../limits.ts'
 import { grantsFor } from '../queries/grants.ts'
 import { watchRestarts } from '../queries/restarts.ts'
 import { isSameVersion } from '../queries/runners.ts'
@@ -90,14 +91,18 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
       FORBIDDEN,
       `${added!.name} would shadow a topic for which you lack READ or WRITE. Choose another name`,
     )
-  if (after.queries.size > Math.max(catalog.queries.size, limits.persistentQueries))
-    throw new SqlError(`there are ${limits.persistentQueries} persistent queries already. Terminate one of them`)
-  if (added !== undefined && after.sources.size > limits.sources)
-    throw new SqlError(`there are ${limits.sources} streams and tables already. Drop one of them`)
+  checkLimits(catalog, after, limits)
   if (started.some(({ applicationId }) => log.leftovers.has(applicationId)))
     throw new ServerError(50_300, 'the state of a previous run of this query is still being deleted. Try again soon')
   const [query] = started
   return { shadows, grants: query && (await grantsFor(query, caller, server.options.kafka)) }
+}
+
+function checkLimits(before: Catalog, after: Catalog, limits: Limits): void {
+  if (after.queries.size > Math.max(before.queries.size, limits.persistentQueries))
+    throw new SqlError(`there are ${limits.persistentQueries} persistent queries already. Terminate one of them`)
+  if (after.sources.size > Math.max(before.sources.size, limits.sources))
+    throw new SqlError(`there are ${limits.sources} streams and tables already. Drop one of them`)
 }
 
 function authorizeTermination(query: PersistentQuery, rights: Rights, { caller, server }: Call): void {
