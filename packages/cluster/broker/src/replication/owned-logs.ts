@@ -13,7 +13,7 @@ export function isReplicaOf(topics: TopicsImage, brokerId: number, log: Partitio
 export function missingLogs(topics: TopicsImage, brokerId: number, logs: LogManager): string[] {
   return [...topics.topicsById.values()].flatMap(({ name, partitions }) =>
     [...partitions].flatMap(([index, { replicas, isr, elr, lastKnownElr }]) => {
-      if (replicas.length === 1 || logs.get(name, index) !== null) return []
+      if (replicas.length === 1 || hasLog(logs, name, index)) return []
       return [isr, elr, lastKnownElr].some((ids) => ids.includes(brokerId)) ? `${name}-${index}` : []
     }),
   )
@@ -24,8 +24,12 @@ export function missingSoleReplicas(topics: TopicsImage, brokerId: number, logs:
   return [...topics.topicsById.values()].flatMap(({ name, partitions }) =>
     [...partitions]
       .filter(
-        ([index, { replicas }]) => replicas.length === 1 && replicas[0] === brokerId && logs.get(name, index) === null,
+        ([index, { replicas }]) => replicas.length === 1 && replicas[0] === brokerId && !hasLog(logs, name, index),
       )
       .map(([index]) => `${name}-${index}`),
   )
+}
+
+function hasLog(logs: LogManager, topic: string, partition: number): boolean {
+  return logs.get(topic, partition) !== null || logs.isUnopened(topic, partition)
 }

@@ -1,4 +1,5 @@
 /** After a clean stop, a broker with many partitions serves clients before all its logs are open. */
+import { silentLogger } from '@ottla/base'
 import { expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
@@ -149,4 +150,13 @@ it('a deferred log opens with the config changes made in the meantime', async ()
   )
   expect(isUnopened(cluster, 1)).toBe(true)
   await cluster.until(() => cluster.node(1).broker.replicas.logs.get(LAST, 0)?.config.cleanupCompact === true)
+})
+
+it('does not report unopened logs as missing', async () => {
+  const cluster = await filled([1])
+  await cluster.stop(1)
+  const messages: string[] = []
+  cluster.logger = { ...silentLogger, log: (_level, text) => void messages.push(text), child: () => cluster.logger }
+  await startSlowly(cluster, 1)
+  expect(messages.filter((message) => message.includes('has no log'))).toEqual([])
 })
