@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest'
+import { assert, expect, it } from 'vitest'
+import { parse } from '../language/statements.ts'
 import { recordsOf, startScript } from '../script.test-support.ts'
 
 const MINUTES = 600
@@ -63,4 +64,32 @@ it('does not wait for a table that depends on its own results', async () => {
     create table counts as select k, count(*) as n from seen group by k;
     insert into seen select l.k as k, n from lookups l left join counts c on l.k = c.k`)
   expect(await valuesOf('seen')).toEqual(['{"N":null}'])
+}, 60_000)
+
+const MERGED = `set 'ottla.idle.timeout.ms' = '300000';
+  create stream rekeyed (k string, ts bigint) with (kafka_topic = 'merged', format = 'json', partitions = 1)`
+
+it('drops nothing from a writer that starts after its readers', async () => {
+  const { script } = await setUp()
+  await script.run(`${MERGED}; create table counts as ${HOURLY}`)
+  const push = await script.execute(parse(`${HOURLY} emit changes`))
+  assert(push.type === 'query')
+  const stop = new AbortController()
+  const caughtUp = async (): Promise<void> => void (await script.run('insert into rekeyed select * from events'))
+  const running = push.query.run({ add: async () => {}, caughtUp }, stop.signal)
+  const expected = Array.from({ length: 10 }, () => ({ K: 'a', N: 600 }))
+  await expect.poll(() => script.run('select k, n from counts'), { timeout: 20_000 }).toEqual(expected)
+  await expect.poll(() => push.query.table!.rows(), { timeout: 20_000 }).toEqual(expected)
+  stop.abort()
+  await running
+}, 60_000)
+
+it('merges the backlogs of single partitions that are inserted one after the other', async () => {
+  const { kafka, script } = await startScript({ events: 1 })
+  const hours = [0, 1, 2].map((hour) => ({ timestamp: hour * 3_600_000, value: '{"k":"a","ts":0}' }))
+  await kafka.producer().sendBatch('events', hours)
+  await script.run(`create stream events (k string, ts bigint) with (kafka_topic = 'events', format = 'json');
+    ${MERGED}; insert into rekeyed select * from events; create table counts as ${HOURLY}`)
+  await script.run('insert into rekeyed select * from events where ts = 0')
+  expect(await script.run('select n from counts')).toEqual([{ N: 2 }, { N: 2 }, { N: 2 }])
 }, 60_000)

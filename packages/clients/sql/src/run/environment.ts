@@ -28,7 +28,7 @@ export interface Environment {
   readonly idleTimeoutMs?: number | undefined
   /** Streams join the current rows of tables, instead of those that were valid at each record's time. */
   readonly joinsCurrentRows?: boolean
-  /** Lets a persistent query wait for the queries that fill its sources. */
+  /** Lets a running query follow the queries that fill its sources. */
   readonly currentCatalog?: () => Catalog
   /** The user's share of a process that serves several users. */
   readonly cpu?: CpuQuota | undefined

@@ -19,11 +19,10 @@ export class PartitionTimes {
   readonly #idleTimeoutMs: number
   #idleMs = 0
   /** If a query has interleaved the input, its times count only once they are a whole idle timeout old. */
-  #ceiling: number
+  #ceiling = Infinity
 
-  constructor(idleTimeoutMs: number, isInterleaved: boolean) {
+  constructor(idleTimeoutMs: number) {
     this.#idleTimeoutMs = idleTimeoutMs
-    this.#ceiling = isInterleaved ? -1 : Infinity
     this.#idleness = new Idleness(idleTimeoutMs)
   }
 
@@ -43,6 +42,10 @@ export class PartitionTimes {
 
   get newest(): number {
     return Math.max(...this.#partitions.map(({ time }) => time))
+  }
+
+  markInterleaved(): void {
+    if (this.#ceiling === Infinity) this.#ceiling = -1
   }
 
   addSource(at: number, history: readonly PartitionRange[]): void {

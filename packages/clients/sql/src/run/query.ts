@@ -106,6 +106,7 @@ export class Query {
   /** The keys, values and headers of the records in progress. */
   #inputBytes = 0
   #merger: TimestampMerger | null = null
+  #checkedCatalog: Catalog | undefined
   #signal: AbortSignal | null = null
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
 
@@ -140,16 +141,9 @@ export class Query {
     )
     // As in ksqlDB, the limit of a push query counts its changes.
     const emitsChangelog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
-    const interleaved = await Promise.all(
-      inputs.sources.map(({ topic }) => isInterleaved(topic, catalog, environment.kafka)),
-    )
-    return new Query(plan, inputs, environment, {
-      ends,
-      isLog: emitsChangelog,
-      onMemory,
-      work,
-      isInterleaved: interleaved.includes(true),
-    })
+    const query = new Query(plan, inputs, environment, { ends, isLog: emitsChangelog, onMemory, work })
+    await query.#checkWriters(catalog)
+    return query
   }
 
   private constructor(
@@ -161,8 +155,7 @@ export class Query {
       isLog: emitsChangelog,
       onMemory,
       work,
-      isInterleaved,
-    }: { isInterleaved: boolean; ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: RecordSteps },
+    }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: RecordSteps },
   ) {
     const { select, kind, columns, builder, results } = plan
     this.select = select
@@ -177,9 +170,7 @@ export class Query {
     this.#inputs = inputs
     results.forEach((key, result) => this.#collectResult(key, result), { name: 'result' })
     const hasWatermarks = usesEventTime(select, inputs.sources)
-    this.#times = hasWatermarks
-      ? new PartitionTimes(environment.idleTimeoutMs ?? defaultIdleTimeoutMs(select), isInterleaved)
-      : null
+    this.#times = hasWatermarks ? new PartitionTimes(environment.idleTimeoutMs ?? defaultIdleTimeoutMs(select)) : null
     this.#dropsLateRecords = !ends || hasGracePeriod(select)
     this.#topology = new LocalTopology(builder.build(), {
       hasWatermarks,
@@ -275,13 +266,24 @@ export class Query {
       }
     }
     const process = (records: readonly ConsumerRecord[]) =>
-      mutex.runExclusive(() => this.#process(records, sourceIndexes, view, true))
+      mutex.runExclusive(async () => {
+        await this.#checkWriters(this.#environment.currentCatalog?.())
+        return await this.#process(records, sourceIndexes, view, true)
+      })
     const readOptions = { ...options, signal }
     const tables = ranges.filter(({ topic }) => isOnlyLookedUp(topic, this.select, this.#inputs.sources))
     const work = [readRanges(kafka, ranges, tablesFirst(kafka, tables, process, readOptions), readOptions)]
     if (this.#times !== null) work.push(watchIdleness(this.#times))
     await Promise.allSettled(work.map((one) => one.finally(() => ended.abort())))
     await Promise.all(work)
+  }
+
+  /** A query that interleaves a source can start at any time. */
+  async #checkWriters(catalog: Catalog | undefined): Promise<void> {
+    if (this.#times === null || catalog === undefined || catalog === this.#checkedCatalog) return
+    this.#checkedCatalog = catalog
+    for (const { topic } of this.#inputs.sources)
+      if (await isInterleaved(topic, catalog, this.#environment.kafka)) this.#times.markInterleaved()
   }
 
   /** Emits the results that `time` makes final. */

@@ -7,6 +7,7 @@ import { type Environment, withSetting } from './environment.ts'
 import { insertValues } from './insert.ts'
 import { applicationsOf, cleanUp, deleteTopic, RunningQuery, type StreamsOptions } from './persistent-query.ts'
 import { type OpenOptions, Query } from './query.ts'
+import { queriesInDataFlowOrder } from './upstream.ts'
 
 export type Outcome =
   /** `command` is null if the catalog has not changed. */
@@ -76,7 +77,7 @@ export class Session {
 
   /** Resolves when the persistent queries have processed the existing records. Rejects if one has failed. */
   async caughtUp(): Promise<void> {
-    for (const running of this.#running.values()) await running.caughtUp()
+    for (const { id } of queriesInDataFlowOrder(this.#catalog)) await this.#running.get(id)?.caughtUp()
     this.failed.throwIfAborted()
   }
 

@@ -24,7 +24,7 @@ export function upstreamOf(
         const dependents = dependentsOf(reader, catalog)
         byTopic.set(
           topic,
-          writersOf(topic, catalog)
+          writersOf([topic], catalog)
             .filter(({ id }) => !dependents.has(id))
             .map(applicationOf),
         )
@@ -41,11 +41,13 @@ export function upstreamOf(
  * False if a stream's records keep the order of their producers, or of the one partition from which they are copied.
  */
 export async function isInterleaved(topic: string, catalog: Catalog, kafka: Kafka): Promise<boolean> {
-  const writers = writersOf(topic, catalog)
+  const writers = writersOf([topic], catalog)
   if (writers.at(-1)?.sink.kind !== 'stream') return false
   const sinks = new Set(writers.map(({ sink }) => sink.topic))
   const joinsStreams = writers.some(({ sources }) => sources.filter(({ kind }) => kind === 'stream').length > 1)
-  if (joinsStreams || sinks.size < writers.length) return true
+  // The target of an `insert into` is likely to get further writers, whose backlogs must not be late.
+  const hasInserts = writers.some(({ ownsSink }) => !ownsSink)
+  if (joinsStreams || hasInserts || sinks.size < writers.length) return true
   try {
     const inputs = await kafka.engine.topics(writers.flatMap(({ sources }) => sources.map((source) => source.topic)))
     return inputs.some(({ partitions }) => partitions.length > 1)
@@ -58,11 +60,19 @@ export async function isInterleaved(topic: string, catalog: Catalog, kafka: Kafk
 
 /** True if a query is paused, or may have to wait for one that is. */
 export function dependsOnPaused(query: PersistentQuery, catalog: Catalog): boolean {
-  return [query, ...query.sources.flatMap(({ topic }) => writersOf(topic, catalog))].some(({ isPaused }) => isPaused)
+  return [query, ...query.sources.flatMap(({ topic }) => writersOf([topic], catalog))].some(({ isPaused }) => isPaused)
 }
 
-/** The queries that feed a topic, directly or not, each after those that feed it. */
-function writersOf(topic: string, catalog: Catalog): PersistentQuery[] {
+/** All queries, each after those that feed it. The order within a cycle is arbitrary. */
+export function queriesInDataFlowOrder(catalog: Catalog): PersistentQuery[] {
+  return writersOf(
+    Array.from(catalog.queries.values(), ({ sink }) => sink.topic),
+    catalog,
+  )
+}
+
+/** The queries that feed these topics, directly or not, each after those that feed it. */
+function writersOf(topics: readonly string[], catalog: Catalog): PersistentQuery[] {
   const sorted: PersistentQuery[] = []
   const visited = new Set<string>()
   const visit = (name: string): void => {
@@ -74,7 +84,7 @@ function writersOf(topic: string, catalog: Catalog): PersistentQuery[] {
       sorted.push(query)
     }
   }
-  visit(topic)
+  for (const topic of topics) visit(topic)
   return sorted
 }
 

@@ -75,6 +75,13 @@ export class ActiveTask {
     }
   }
 
+  /** Holds back an input's event time until the tracker has assessed its new writers, which may bring a backlog. */
+  resetCeiling(input: RecordQueue, writerIds: string): void {
+    input.writerIds = writerIds
+    input.ceilings.clear()
+    this.task.watermarks!.ceilings.set(input.topic, -1)
+  }
+
   /** Passes the watermarks that the inputs have reached to the task. Throws if the task has just been revoked. */
   collectWatermarks(consumer: Consumer): void {
     const watermarks = this.task.watermarks!

@@ -21,6 +21,8 @@ export type Commits = (partition: TopicPartition) => {
 /** The other applications that write source topics. See `Upstream`. */
 export interface SourceWriters {
   has(topic: string): boolean
+  /** Changes whenever a writer is added or removed. Empty if there is none. */
+  idsOf(topic: string): string
   isInterleaved(topic: string): Promise<boolean>
   /** The event time by which they can hold back the records of a topic. */
   delayMs(topic: string): number

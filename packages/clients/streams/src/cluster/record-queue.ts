@@ -12,6 +12,10 @@ class PendingTimes {
     this.#entries.push({ offset, time })
   }
 
+  clear(): void {
+    this.#entries = []
+  }
+
   /** Returns the newest time that has become valid at `position`. */
   take(position: number): number | undefined {
     const reached = this.#entries.findLastIndex(({ offset }) => offset <= position)
@@ -36,6 +40,8 @@ export class RecordQueue {
   readonly watermarks: PendingTimes = new PendingTimes()
   /** See `TaskWatermarks.ceilings`. */
   readonly ceilings: PendingTimes = new PendingTimes()
+  /** The `SourceWriters.idsOf` for which the ceilings hold. */
+  writerIds = ''
   #release: () => void = () => {}
 
   constructor(topic: string, partition: number) {

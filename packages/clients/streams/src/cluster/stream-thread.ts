@@ -343,6 +343,9 @@ export class StreamThread {
   async #enqueueBatch(batch: RecordBatch): Promise<void> {
     const input = this.#inputs.get(`${batch.topic}/${batch.partition}`)
     if (input === undefined || this.#error !== null) return
+    const writerIds = this.#progress?.writers.idsOf(input.topic) ?? ''
+    if (writerIds !== input.writerIds)
+      for (const id of this.#tasksWith([input])) this.tasks.get(id)!.resetCeiling(input, writerIds)
     if (this.#tableBarrier !== undefined) this.#watch(this.#tableBarrier.admit(input, batch))
     const done = input.offer(batch)
     this.#wake()
@@ -493,9 +496,12 @@ export class StreamThread {
       throw error
     }
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
-    for (const { topic } of partitions)
-      if ((await this.#progress?.writers.isInterleaved(topic)) === true) task.watermarks!.ceilings.set(topic, -1)
     const inputs = partitions.map(({ topic }) => new RecordQueue(topic, partition))
+    const writers = this.#progress?.writers
+    for (const input of inputs) {
+      input.writerIds = writers?.idsOf(input.topic) ?? ''
+      if ((await writers?.isInterleaved(input.topic)) === true) task.watermarks!.ceilings.set(input.topic, -1)
+    }
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
     this.tasks.set(id, new ActiveTask(id, task, inputs))
     this.#wake()

@@ -23,6 +23,13 @@ class UpstreamProgress implements SourceWriters {
     return this.#upstream.writersOf(topic).length > 0
   }
 
+  idsOf(topic: string): string {
+    return this.#upstream
+      .writersOf(topic)
+      .map(({ applicationId }) => applicationId)
+      .join()
+  }
+
   delayMs(topic: string): number {
     return this.#upstream.writersOf(topic).reduce((sum, writer) => sum + this.#lineageOf(writer).outputDelayMs, 0)
   }

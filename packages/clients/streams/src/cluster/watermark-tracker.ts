@@ -101,14 +101,21 @@ export class WatermarkTracker {
   ): Promise<void> {
     const { writers } = this.#progress
     const startMs = this.#kafka.engine.world.clock.monotonic()
+    const writerIds = writers.idsOf(topic)
     const isInterleaved = await writers.isInterleaved(topic)
     if (!this.#writtenUpToMs.has(topic)) {
-      if (!isInterleaved && !writers.has(topic)) return
+      if (!isInterleaved && !writers.has(topic)) {
+        // A task may have seen a writer that came and went between two polls.
+        for (const input of this.#inputs.values()) if (input.topic === topic) input.ceilings.add(0, Infinity)
+        return
+      }
       this.#writtenUpToMs.set(topic, startMs)
     }
     const commits = await this.#progress.commits(signal)
     await writers.untilWritten(topic, signal)
     const ends = await this.#kafka.admin().offsets.list(peers, 'end', { isolation: 'uncommitted', signal })
+    // These ends may include a part of a new writer's backlog.
+    if (writers.idsOf(topic) !== writerIds) return
     const settledTime = idleness.settle(Math.max(...ends.map((end) => commits(end).time)), startMs)
     const ceiling = isInterleaved ? settledTime - writers.delayMs(topic) : Infinity
     for (const end of ends)

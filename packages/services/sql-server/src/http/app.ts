@@ -14,7 +14,7 @@ import {
 } from '@ottla/http'
 import { alreadySent, type Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
-import { dependsOnPaused } from '@ottla/sql'
+import { dependsOnPaused, queriesInDataFlowOrder } from '@ottla/sql'
 import { CLUSTER_HEADER } from '@ottla/sql/client'
 import * as v from 'valibot'
 import type { Call } from '../call.ts'
@@ -174,7 +174,7 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
 async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
   const { log, runners, options, limits } = server
   await log.catchUp()
-  const queries = [...log.catalog.queries.values()]
+  const queries = queriesInDataFlowOrder(log.catalog)
   const rights = await Rights.of(
     caller.kafka,
     queries.map(({ sink }) => sink.topic),

@@ -32,6 +32,7 @@ export async function withCall<T>(c: SqlContext, server: SqlServer, work: (call:
         responseBudget: caller.responseBudget,
         cpu: server.cpuOf(caller.principal),
         runner: server.options.kafka,
+        currentCatalog: () => server.log.catalog,
         onProblem: () => {},
       },
       signal: ended.signal,
