@@ -93,3 +93,27 @@ it('merges the backlogs of single partitions that are inserted one after the oth
   await script.run('insert into rekeyed select * from events where ts = 0')
   expect(await script.run('select n from counts')).toEqual([{ N: 2 }, { N: 2 }, { N: 2 }])
 }, 60_000)
+
+it.each([
+  ['select k, count(*) as n from events group by k', '', 1],
+  ['select a.k as k, b.n as n from prices a join rates b on a.k = b.k', '', 1],
+  ['select k, count(*) as n from events group by k', "set 'ottla.table.join' = 'current';", 0],
+  ['select k, count(*) as n from lookups group by k', '', 0],
+  ['select k, latest_by_offset(n) as n from keyed group by k', '', 0],
+  ['select * from prices', '', 0],
+])(
+  'warns only if the history of a joined table depends on timing: %s %s',
+  async (select, setting, warnings) => {
+    const { script } = await startScript({ events: PARTITIONS, lookups: 1, rates: 1 })
+    await script.run(`create stream events (k string) with (kafka_topic = 'events', format = 'json');
+    create stream lookups (k string) with (kafka_topic = 'lookups', format = 'json');
+    create stream keyed (k string key, n int) with (kafka_topic = 'events', value_format = 'json');
+    create table prices (k string primary key, n int) with (kafka_topic = 'events', format = 'json');
+    create table rates (k string primary key, n int) with (kafka_topic = 'rates', format = 'json');
+    create table derived as ${select}; ${setting}`)
+    const join = 'select l.k, n from lookups l join derived d on l.k = d.k emit changes'
+    await script.run(`create stream found as ${join}; ${join}`)
+    expect(script.problems.filter((problem) => problem.includes('history of DERIVED'))).toHaveLength(2 * warnings)
+  },
+  60_000,
+)

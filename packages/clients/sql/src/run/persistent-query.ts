@@ -12,7 +12,7 @@ import type { Result, Row } from '../plan/row.ts'
 import { applicationIdOf, type Environment } from './environment.ts'
 import { defaultIdleTimeoutMs, describeLateRecord, usesEventTime, waitsForWatermark } from './event-time.ts'
 import { type QueryTopology, topologyOf } from './topology.ts'
-import { upstreamOf } from './upstream.ts'
+import { reportUnstableHistories, upstreamOf } from './upstream.ts'
 
 export type StreamsOptions = Omit<KafkaStreamsOptions, 'kafka' | 'applicationId' | 'watermarks'>
 
@@ -33,6 +33,9 @@ export class RunningQuery {
     environment: Environment,
     options: StreamsOptions = {},
   ): Promise<RunningQuery> {
+    const catalog = environment.currentCatalog?.()
+    if (catalog !== undefined && query.joinsCurrentRows !== true)
+      await reportUnstableHistories(query.sources, catalog, environment)
     return new RunningQuery(query, environment, await topologyOf(query, environment), options)
   }
 

@@ -37,7 +37,7 @@ import { sizeOf } from './size.ts'
 import { tablesFirst } from './tables-first.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerger } from './timestamp-merger.ts'
-import { isInterleaved } from './upstream.ts'
+import { isInterleaved, reportUnstableHistories } from './upstream.ts'
 
 const IDLE_CHECK_INTERVAL_MS = 250
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
@@ -143,6 +143,7 @@ export class Query {
     const emitsChangelog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
     const query = new Query(plan, inputs, environment, { ends, isLog: emitsChangelog, onMemory, work })
     await query.#checkWriters(catalog)
+    if (isTemporal) await reportUnstableHistories(inputs.sources, catalog, environment)
     return query
   }
 

@@ -2,12 +2,14 @@
 import { type Kafka, KafkaError } from '@ottla/client'
 import type { KStream, StreamsBuilder, Upstream, UpstreamApplication } from '@ottla/streams'
 import { Catalog, type PersistentQuery } from '../catalog/catalog.ts'
+import type { Source } from '../catalog/source.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect } from '../language/syntax.ts'
-import { planQuery } from '../plan/query.ts'
+import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Row } from '../plan/row.ts'
 import type { Environment } from './environment.ts'
 
+const plans = new WeakMap<PersistentQuery, QueryPlan>()
 const applications = new WeakMap<PersistentQuery, UpstreamApplication>()
 
 export function upstreamOf(
@@ -48,6 +50,10 @@ export async function isInterleaved(topic: string, catalog: Catalog, kafka: Kafk
   // The target of an `insert into` is likely to get further writers, whose backlogs must not be late.
   const hasInserts = writers.some(({ ownsSink }) => !ownsSink)
   if (joinsStreams || hasInserts || sinks.size < writers.length) return true
+  return await readsSeveralPartitions(writers, kafka)
+}
+
+async function readsSeveralPartitions(writers: readonly PersistentQuery[], kafka: Kafka): Promise<boolean> {
   try {
     const inputs = await kafka.engine.topics(writers.flatMap(({ sources }) => sources.map((source) => source.topic)))
     return inputs.some(({ partitions }) => partitions.length > 1)
@@ -61,6 +67,37 @@ export async function isInterleaved(topic: string, catalog: Catalog, kafka: Kafk
 /** True if a query is paused, or may have to wait for one that is. */
 export function dependsOnPaused(query: PersistentQuery, catalog: Catalog): boolean {
   return [query, ...query.sources.flatMap(({ topic }) => writersOf([topic], catalog))].some(({ isPaused }) => isPaused)
+}
+
+/**
+ * For a query with temporal joins. A table that combines several partitions converges to the same rows in every run,
+ * but its intermediate versions depend on the order in which they were read.
+ */
+export async function reportUnstableHistories(
+  sources: readonly Source[],
+  catalog: Catalog,
+  { kafka, onProblem }: Environment,
+): Promise<void> {
+  if (sources[0]!.kind !== 'stream') return
+  for (const { name, topic } of sources.filter(({ kind }) => kind === 'table')) {
+    const writers = writersOf([topic], catalog)
+    const joinsTables = writers.some((writer) => writer.sources.length > 1 && writer.sources[0]!.kind === 'table')
+    if (joinsTables || (writers.some(mixesPartitions) && (await readsSeveralPartitions(writers, kafka))))
+      onProblem(
+        `the history of ${name} depends on the order in which its query reads its input, so this join can find other versions over a backlog than live. Join the sources of ${name} directly, or set 'ottla.table.join' = 'current'`,
+      )
+  }
+}
+
+function mixesPartitions(query: PersistentQuery): boolean {
+  const { select, kind, partitioner } = planOf(query)
+  const isGrouped = select.groupBy.length > 0 || kind !== query.sources[0]!.kind
+  return (
+    !query.ownsSink ||
+    select.joins.length > 0 ||
+    select.partitionBy.length > 0 ||
+    (isGrouped && partitioner === undefined)
+  )
 }
 
 /** All queries, each after those that feed it. The order within a cycle is arbitrary. */
@@ -101,7 +138,17 @@ function dependentsOf(query: PersistentQuery, catalog: Catalog): Set<string> {
 function applicationOf(query: PersistentQuery): UpstreamApplication {
   const known = applications.get(query)
   if (known !== undefined) return known
-  const { applicationId, sources, statement, dialect = 1 } = query
+  const application = { applicationId: query.applicationId, topology: planOf(query).builder.build() }
+  applications.set(query, application)
+  return application
+}
+
+function planOf(query: PersistentQuery): QueryPlan {
+  if (!plans.has(query)) plans.set(query, buildPlan(query))
+  return plans.get(query)!
+}
+
+function buildPlan({ sources, statement, dialect = 1 }: PersistentQuery): QueryPlan {
   const streams = new Map<string, KStream<string, Row>>()
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
     const { topic } = sources[at]!
@@ -109,7 +156,7 @@ function applicationOf(query: PersistentQuery): UpstreamApplication {
     return streams.get(topic)!
   }
   const { select } = parse(statement) as InsertSelect
-  const { builder } = planQuery(select, {
+  return planQuery(select, {
     sources,
     dialect,
     read,
@@ -117,7 +164,4 @@ function applicationOf(query: PersistentQuery): UpstreamApplication {
     onProblem: () => {},
     lifetime: 'persistent',
   })
-  const application = { applicationId, topology: builder.build() }
-  applications.set(query, application)
-  return application
 }
