@@ -10,6 +10,11 @@ import { taskId } from './member-info.ts'
 
 /** Disk writes take milliseconds, so they are less frequent than commits. */
 const SAVE_INTERVAL_MS = 1000
+/**
+ * The wait after a save, as a multiple of its duration. Random keys rewrite much of a large table however few have
+ * changed, so frequent saves would leave no time for processing.
+ */
+const SAVE_BACKOFF_FACTOR = 9
 /** Brokers may remove tombstones after a day, so an older table could miss deletions. */
 const MAX_CHECKPOINT_AGE_MS = 24 * 60 * 60 * 1000
 
@@ -133,10 +138,12 @@ export class SavedState {
   /** Persists buffered changes after a commit. `isLast` is true if the tasks are being revoked. */
   async save(active: readonly Task[], standby: readonly Task[], isLast: boolean): Promise<void> {
     const { clock } = this.#kafka.engine.world
-    if (!isLast && clock.monotonic() < this.#nextSaveAt && !this.isFull(active)) return
-    this.#nextSaveAt = clock.monotonic() + SAVE_INTERVAL_MS
+    if (!isLast && clock.monotonic() < this.#nextSaveAt && !this.isFull([...active, ...standby])) return
+    const startMs = clock.monotonic()
     // Another process on this machine may own a standby's task and be ahead of it.
     const superseded = await this.#write([...active, ...standby])
+    const endMs = clock.monotonic()
+    this.#nextSaveAt = endMs + Math.max(SAVE_INTERVAL_MS, SAVE_BACKOFF_FACTOR * (endMs - startMs))
     if (active.some(({ tables }) => [...tables.values()].some((table) => superseded.includes(table)))) {
       throw new StreamsError(
         'STATE_CONFLICT',
