@@ -36,11 +36,11 @@ test('the suite is complete, and each known difference names a case that runs', 
   const groups = Map.groupBy(cases, (one) => skipReason(one) ?? expectedOutcome(one))
   // docs/sql.md quotes these numbers.
   expect(Object.fromEntries(Array.from(groups, ([name, group]) => [name, group.length]))).toEqual({
-    right: 1743,
+    right: 1741,
     rejected: 346,
     refused: 31,
     accepted: 79,
-    different: 25,
+    different: 27,
     reported: 7,
     minor: 18,
     'disabled upstream': 9,
@@ -51,7 +51,8 @@ test('the suite is complete, and each known difference names a case that runs', 
 })
 
 test.for(files)('%s', { timeout: 300_000 }, async (file) => {
-  const config = { 'auto.create.topics.enable': false, 'offsets.topic.num.partitions': 1 }
+  // The cases have timestamps from 1970, and a warning about retention would count as a reported problem.
+  const config = { 'auto.create.topics.enable': false, 'offsets.topic.num.partitions': 1, 'log.retention.ms': -1 }
   await using cluster = await startKafka({ registry: true, config })
   for (const testCase of readCases(join(folder, file)).filter((one) => skipReason(one) === null)) {
     const { id, name } = testCase

@@ -57,7 +57,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     outcome: 'different',
     reason: 'EMIT FINAL writes every closed window, and the suite omits some.',
-    cases: { suppress: [4, 5, 6, 8, 11, 12, 14] },
+    cases: { suppress: [4, 5, 6, 7, 8, 9, 11, 12, 14] },
   },
   { outcome: 'different', reason: '`*` never includes pseudocolumns.', cases: { 'partition-by': [16, 17] } },
   {

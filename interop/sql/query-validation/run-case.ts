@@ -11,7 +11,7 @@ import {
   SqlError,
   topologyOf,
 } from '@ottla/sql'
-import { TopologyRunner } from '@ottla/streams'
+import { ProcessingError, TopologyRunner } from '@ottla/streams'
 import type { RunningKafka } from '@ottla/testing'
 import type { Case, Verdict } from './cases.ts'
 import { compareColumns, compareRecords } from './compare.ts'
@@ -41,7 +41,7 @@ async function judge(testCase: Case, environment: Environment): Promise<Verdict>
   try {
     catalog = await execute(statements, environment)
   } catch (error) {
-    if (!(error instanceof SqlError || error instanceof SchemaError)) throw error
+    if (!isRefusal(error)) throw error
     return { outcome: expectsError ? 'rejected' : 'refused', detail: error.message }
   }
   const log: StoredRecord[] = []
@@ -52,10 +52,14 @@ async function judge(testCase: Case, environment: Environment): Promise<Verdict>
   try {
     await runQueries(catalog, log, environment)
   } catch (error) {
-    if (!expectsError) throw error
+    if (!expectsError || !isRefusal(error instanceof ProcessingError ? error.cause : error)) throw error
     return { outcome: 'rejected', detail: String(error) }
   }
   return expectsError ? { outcome: 'accepted', detail: '' } : await verify(testCase, catalog, log, environment)
+}
+
+function isRefusal(error: unknown): error is SqlError | SchemaError {
+  return error instanceof SqlError || error instanceof SchemaError
 }
 
 async function execute(scripts: readonly string[], environment: Environment): Promise<Catalog> {
@@ -94,7 +98,10 @@ async function verify(
   { registry }: Environment,
 ): Promise<Verdict> {
   let minor: Verdict | null = null
-  for (const [topic, expected] of Map.groupBy(outputs, (output) => output.topic)) {
+  const expectedByTopic = Map.groupBy(outputs, (output) => output.topic)
+  // A case may omit intermediate topics, but one that lists no output at all expects none.
+  if (outputs.length === 0) for (const { sink } of catalog.queries.values()) expectedByTopic.set(sink.topic, [])
+  for (const [topic, expected] of expectedByTopic) {
     // ksqlDB's repartition and changelog topics have no counterpart.
     if (topic.startsWith('_confluent-ksql-')) continue
     const source = sourceOf(topic, catalog)
@@ -107,7 +114,8 @@ async function verify(
   }
   for (const { name, schema } of post?.sources ?? []) {
     const source = catalog.sources.get(name)
-    if (schema && source) minor ??= compareColumns(schema, source)
+    if (source === undefined) return { outcome: 'different', detail: `there is no source ${name}` }
+    if (schema) minor ??= compareColumns(schema, source)
   }
   return minor ?? { outcome: 'right', detail: '' }
 }
