@@ -68,6 +68,8 @@ export interface TopicPolicy {
   readonly isHidden: boolean
   /** The owner deletes records as soon as it has processed them. */
   readonly isPurged: boolean
+  /** True if it is named like the changelog of a state store. */
+  readonly isChangelog: boolean
   /**
    * - `by-pattern`: the mirror's `topics` and `exclude` decide.
    * - `opt-in`: likewise, but the default `exclude` matches, because the owner would start the source's workload.
@@ -95,6 +97,7 @@ const USER_TOPIC: TopicPolicy = {
   isReadRestricted: false,
   isHidden: false,
   isPurged: false,
+  isChangelog: false,
   mirror: 'by-pattern',
   backup: 'records',
   cutPhase: 'data',
@@ -138,7 +141,7 @@ const CONTROL_ROWS: readonly PolicyRow[] = [
 /** Every matching row applies, and later rows override earlier ones. */
 const POLICY_TABLE: readonly PolicyRow[] = [
   // Names derived from an application id, a group or a dead letter topic. They are copied like user topics.
-  { topics: [/-changelog$/], owner: 'Streams', prune: 'keep', erase: 'report' },
+  { topics: [/-changelog$/], owner: 'Streams', isChangelog: true, prune: 'keep', erase: 'report' },
   {
     topics: [/-(repartition|topology-reports)$/, /-subscription-(registration|response)(-.*)?-topic$/i],
     owner: 'Streams',

@@ -92,3 +92,21 @@ it('does not guess the owner of a topic without a topology report', async () => 
   )
   expect((await groups.committed('my-app-v2')).reduce((sum, { offset }) => sum + offset, 0)).toBe(100)
 }, 60_000)
+
+it('does not delete an input or output that is named like a changelog', async () => {
+  const [sink, input, store] = ['crm-audit-changelog', 'crm-db-changelog', 'crm-totals-changelog']
+  const compacted = { 'cleanup.policy': 'compact' }
+  await topics.create([
+    { name: sink, partitions: 1 },
+    { name: input, partitions: 1, configs: compacted },
+    { name: store, partitions: 1, configs: compacted },
+  ])
+  await expect.poll(() => changelogsOf('crm-')).toHaveLength(3)
+  await kafka.producer().send(input, { key: 'a', value: 'b' })
+  await groups.commit('crm', { topic: input, partition: 0, offset: 1 })
+  await groups.commit('auditor', { topic: sink, partition: 0, offset: 0 })
+  expect.soft((await run('streams', 'reset', 'crm', '--dry-run')).err).toContain(`${sink} may belong to auditor`)
+  await output('streams', 'reset', 'crm', '--yes', '--keep-topic', sink)
+  await expect.poll(() => changelogsOf('crm-')).toEqual([sink, input])
+  expect(await groups.committed('crm')).toMatchObject([{ topic: input, offset: 0 }])
+}, 60_000)

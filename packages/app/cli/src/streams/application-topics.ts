@@ -2,20 +2,22 @@
  * Finds the topics of a Streams application. Names alone cannot: `shop-eu-counts-changelog` may be the store `counts`
  * of the application `shop-eu`, or the store `eu-counts` of `shop`.
  */
+import { forEachConcurrently } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
-import type { Kafka } from '@ottla/client'
+import { type Kafka, KafkaError } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { reportOf, reportTopic } from '@ottla/console/streams-reports'
 
 /** Each thread's last record is a tombstone, so the last report lies further back. */
 const REPORTS_TO_READ = 200
+const CONCURRENT_OFFSET_REQUESTS = 16
 
 export interface ApplicationTopics {
   /** The existing topics that are named like internal topics of this application. */
   readonly candidates: readonly string[]
   /** The candidates that belong to it. */
   readonly internal: readonly string[]
-  /** The candidates whose owner is unknown, each with another application that could have created it. */
+  /** The candidates whose owner is unknown, each with another group that reads it or could have created it. */
   readonly ambiguous: ReadonlyMap<string, string>
   /** The existing topics that it reads, including internal ones. */
   readonly sources: readonly string[]
@@ -35,20 +37,41 @@ export async function findApplicationTopics(kafka: Kafka, applicationId: string)
   const [reportedSources, sinks] = [topicsOf('source'), topicsOf('sink')]
   const read = new Set([...committed, ...reportedSources])
   const found = { candidates, sinks, sources: names.filter((name) => read.has(name)) }
+  // Stores are restored without the group, so a changelog that the group reads is an input, such as a CDC topic.
+  const deletable = candidates.filter((name) => !(topicPolicy(name).isChangelog && read.has(name)))
   if (steps.length > 0) {
     const changelogs = steps.flatMap(({ stores }) => stores.map((store) => `${applicationId}-${store}-changelog`))
     const own = new Set([...changelogs, ...sinks.filter((topic) => reportedSources.includes(topic))])
-    return { ...found, internal: candidates.filter((name) => own.has(name)), ambiguous: new Map() }
+    return { ...found, internal: deletable.filter((name) => own.has(name)), ambiguous: new Map() }
   }
-  const others = [...reporters, ...(await groups.list()).map(({ groupId }) => groupId)].filter(
-    (id) => id !== applicationId,
-  )
-  const ambiguous = new Map<string, string>()
-  for (const name of candidates) {
+  const otherGroups = (await groups.list()).map(({ groupId }) => groupId).filter((id) => id !== applicationId)
+  const others = [...reporters.filter((id) => id !== applicationId), ...otherGroups]
+  const ambiguous = await readersOf(kafka, deletable, otherGroups)
+  for (const name of deletable) {
     const other = others.find((id) => couldBeInternal(name, id))
     if (other !== undefined) ambiguous.set(name, other)
   }
-  return { ...found, internal: candidates.filter((name) => !ambiguous.has(name)), ambiguous }
+  return { ...found, internal: deletable.filter((name) => !ambiguous.has(name)), ambiguous }
+}
+
+/** Maps each topic to one of the groups that have offsets for it. Such a topic may be an output. */
+async function readersOf(
+  kafka: Kafka,
+  topics: readonly string[],
+  groupIds: readonly string[],
+): Promise<Map<string, string>> {
+  const readers = new Map<string, string>()
+  await forEachConcurrently(groupIds, CONCURRENT_OFFSET_REQUESTS, async (groupId) => {
+    try {
+      const offsets = await kafka.admin().groups.committed(groupId)
+      for (const { topic } of offsets) if (topics.includes(topic)) readers.set(topic, groupId)
+    } catch (error) {
+      // The list can include share groups, and groups that the user may not describe.
+      const code = error instanceof KafkaError ? error.code : null
+      if (code !== 'GROUP_ID_NOT_FOUND' && code !== 'GROUP_AUTHORIZATION_FAILED') throw error
+    }
+  })
+  return readers
 }
 
 /** True if the name fits a changelog, repartition or subscription topic of this application. */
