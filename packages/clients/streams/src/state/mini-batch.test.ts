@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { StreamsBuilder } from '../dsl/builder.ts'
 import { TopologyRunner } from '../runner.ts'
 import { TimeWindows } from '../windows.ts'
+import { MiniBatch } from './mini-batch.ts'
 
 describe.each(['unwindowed', 'windowed'])('a mini-batch, %s', (kind) => {
   function start(bytesPerAggregate: number) {
@@ -47,4 +48,17 @@ describe.each(['unwindowed', 'windowed'])('a mini-batch, %s', (kind) => {
     await send('a', 1, 1, 1, 1, 1)
     expect(changelog).toEqual([2, 4])
   })
+})
+
+it('does not retain the values of its records, which its size limit does not count', () => {
+  const causes: unknown[] = []
+  const batch = new MiniBatch(
+    { get: () => null, put: (_key, _start, _value, _timestamp, cause) => void causes.push(cause) },
+    { sizeOf: () => 8 },
+  )
+  const context = { headers: {}, origin: { topic: 'in', partition: 0, offset: 0 } }
+  const record = { ...context, value: 'large' }
+  batch.put('a', 0, 1, 0, record)
+  batch.flush()
+  expect(causes).toEqual([context])
 })

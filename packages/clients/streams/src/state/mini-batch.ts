@@ -46,7 +46,8 @@ export class MiniBatch<K, A> implements AggregateState<K, A> {
       updates = new Map()
       this.#windows.set(windowStart, updates)
     }
-    updates.set(key, { value, timestamp, cause })
+    // Callers pass the whole record, whose value can be far larger than the aggregate.
+    updates.set(key, { value, timestamp, cause: { headers: cause.headers, origin: cause.origin } })
     this.#bytes += this.#options.sizeOf(value)
     if (this.#bytes > MAX_BYTES) this.flush()
   }
