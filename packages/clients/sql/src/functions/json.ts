@@ -76,6 +76,7 @@ const TYPE_PREFIX = '\u0000'
 
 export function encodeTyped(value: unknown): unknown {
   if (typeof value === 'string') return value.startsWith(TYPE_PREFIX) ? `${TYPE_PREFIX}string ${value}` : value
+  if (Object.is(value, -0)) return `${TYPE_PREFIX}number -0`
   if (typeof value === 'number')
     return Number.isSafeInteger(value) || Math.abs(value) < 1e15 ? value : `${TYPE_PREFIX}number ${value}`
   if (typeof value === 'bigint') return `${TYPE_PREFIX}bigint ${value}`
