@@ -133,3 +133,21 @@ it('without a server, resumes in the dialect of the state, and refuses a replace
   expect([(await run(fresh)).dialect, (await run(fresh)).dialect]).toEqual([DIALECT, DIALECT])
   await expect(run(FILTER.replace('0', '1'))).rejects.toThrow('only a SQL server can replace')
 }, 60_000)
+
+it.each([3, DIALECT])('refuses an aggregate that only resembles a stored one in dialect %i', async (dialect) => {
+  const sources = await catalogAfter(SOURCES)
+  const before = sources.with((await draftCommand(parse(SUMS) as Change, sources, environment, dialect))!)
+  await expect(catalogAfter(SUMS.replace('as q', 'as q, sum(a / 2.0) as r'), before)).rejects.toThrow('the aggregates')
+})
+
+it('refuses to group by a field that differs only in case', async () => {
+  const statement = table('_value->g as g, count(*) as n from raw group by _value->g')
+  const before = await catalogAfter(statement)
+  await expect(catalogAfter(statement.replaceAll('->g', '->G'), before)).rejects.toThrow('"group by"')
+})
+
+it('refuses to aggregate a `_value` that has gained a column', async () => {
+  const statement = table('k, count_distinct(_value) as n from s group by k')
+  const before = await catalogAfter(SOURCES + statement + S.replace('b int', 'b int, d int'))
+  await expect(catalogAfter(statement, before)).rejects.toThrow('without the new column D')
+})

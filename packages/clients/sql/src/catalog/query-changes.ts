@@ -4,10 +4,9 @@ import { withStepLimit } from '../functions/work.ts'
 import { parse } from '../language/statements.ts'
 import { type Expression, type InsertSelect, isStar, mentionsColumn, type Select } from '../language/syntax.ts'
 import { identity } from '../plan/context.ts'
-import { planQuery } from '../plan/query.ts'
+import { hasGroups, planQuery } from '../plan/query.ts'
 import { Scope } from '../plan/scope.ts'
 import { localRows } from '../run/local-topology.ts'
-import { typeText } from '../types/type.ts'
 import type { PersistentQuery } from './catalog.ts'
 import { isTyped, type Source } from './source.ts'
 import { describeChange, incompatibleSourceChange, type Trait } from './source-changes.ts'
@@ -36,6 +35,8 @@ export function upgradedSources(query: PersistentQuery, select: Select, current:
     const added = source.columns.filter(({ name }) => !names.has(name))
     // The state was computed with the types of the first sample, which a later sample must not change.
     if (source.value.format === 'AUTO') return { ...source, columns: names.size === 0 ? [] : [...columns, ...added] }
+    if (added.length > 0 && hasGroups(select) && mentionsColumn(select, ['_VALUE']))
+      throw upgradeError(query, `its groups were computed from a _value without the new column ${added[0]!.name}`)
     if (select.joins.length === 0) return source
     const selectsAll = select.items.some((item) => isStar(item) && item.struct === null)
     const missing = added.find(({ name }) => selectsAll || mentionsColumn(select, [name.toUpperCase()]))
@@ -54,24 +55,25 @@ function upgradeError({ id }: PersistentQuery, problem: string): SqlError {
 function traitsOf({ statement, sources, dialect = 1, joinsCurrentRows }: PersistentQuery): Trait[] {
   const { select } = parse(statement) as InsertSelect
   const { joins, groupBy, partitionBy, having, where, emit, start } = select
+  // Expressions are compared in the current dialect, which tells more of them apart.
   const scope = new Scope(select, sources)
-  const aggregates: Expression[] = []
+  const aggregates = new Map<string, Expression>()
   const { stores, internalTopics } = planQuery(select, {
     sources,
     dialect,
     read: localRows,
     now: () => 0,
     onProblem: () => {},
-    onAggregate: (call) => void aggregates.push(call),
+    onAggregate: (call) => void aggregates.set(identity(call, scope), call),
     lifetime: 'persistent',
   }).builder.build()
   const clause = (name: string, expressions: readonly Expression[]): Trait => ({
     name,
     text: expressions.map(({ text }) => `\`${text}\``).join(', '),
-    identity: withStepLimit(() => JSON.stringify(expressions.map((one) => [identity(one, scope), literalTypes(one)]))),
+    identity: withStepLimit(() => JSON.stringify(expressions.map((one) => identity(one, scope)))),
   })
   // To retract a row, these queries evaluate the filter on its old value again, and need the same result as before.
-  const retracts = sources[0]!.kind === 'table' && joins.length + groupBy.length + aggregates.length > 0
+  const retracts = sources[0]!.kind === 'table' && joins.length + groupBy.length + aggregates.size > 0
   const looksUpTable = sources[0]!.kind === 'stream' && joins.some(({ within }) => within === null)
   return [
     { name: 'the start position', text: typeof start === 'object' && start ? `${start.agoMs} ms ago` : (start ?? '') },
@@ -88,17 +90,11 @@ function traitsOf({ statement, sources, dialect = 1, joinsCurrentRows }: Persist
     { name: '"emit"', text: emit ?? 'changes' },
     // Each group remembers whether it has passed, to decide whether it needs a tombstone.
     clause('"having"', having === null ? [] : [having]),
-    clause('the aggregates, which are stored in order,', aggregates),
+    clause('the aggregates, which are stored in order,', [...aggregates.values()]),
     clause('"where" over a joined or grouped table', retracts && where !== null ? [where] : []),
     { name: 'the state stores', text: [...stores.keys()].sort().join(', ') },
     { name: 'the repartition topics', text: [...internalTopics].sort().join(', ') },
   ]
-}
-
-/** `identity` does not distinguish `n / 2` from `n / 2e0`. */
-function literalTypes(expression: Expression): string[] {
-  if (expression.type === 'call') return expression.args.flatMap(literalTypes)
-  return expression.type === 'value' ? [typeText(expression.of)] : []
 }
 
 /** Rows carry these only if the query mentions them. See `RecordReader`. */

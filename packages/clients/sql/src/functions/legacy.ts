@@ -16,9 +16,9 @@ import { asText } from './text.ts'
 
 /**
  * The dialect of new queries. Dialect 3 has the functions of dialect 2, but stores and partitions its state
- * differently.
+ * differently. Dialect 4 no longer shares one state between similar aggregates.
  */
-export const DIALECT = 3
+export const DIALECT = 4
 
 /** The functions that differ in dialect 1, which also has no overloads. */
 export const legacyFunctions: Functions = {

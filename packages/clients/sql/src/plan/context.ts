@@ -3,7 +3,7 @@ import { type ProblemListener, SqlError } from '../errors.ts'
 import { jsonText, valueOf } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
 import { chargeFor, hasBudget, MAX_STEPS, spend, WorkLimitError, withStepLimit } from '../functions/work.ts'
-import type { Expression, Value } from '../language/syntax.ts'
+import { declaredName, type Expression, type Name, type Value } from '../language/syntax.ts'
 import { coerce } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
 import type { Resolver } from './evaluate.ts'
@@ -88,7 +88,8 @@ export function isRowKey(expression: Expression): boolean {
 /** A canonical string that is equal for equivalent expressions. */
 export function identity(expression: Expression, scope: Scope): string {
   spend(1 + expression.text.length / 512)
-  if (expression.type === 'value') return jsonText(expression.value)
+  if (expression.type === 'value')
+    return jsonText(expression.value) + (scope.hasExactIdentities ? ` ${typeText(expression.of)}` : '')
   if (expression.type === 'duration') return `${expression.ms} ms`
   if (expression.type === 'column') {
     try {
@@ -99,7 +100,11 @@ export function identity(expression: Expression, scope: Scope): string {
     }
   }
   const { name, isDistinct, to, names = [], args } = expression
-  const parts = [isDistinct, to && typeText(to), ...names.map(({ text }) => text.toUpperCase())]
+  const spelling = (one: Name): string => {
+    if (!scope.hasExactIdentities || name === 'lambda') return one.text.toUpperCase()
+    return scope.isTyped ? declaredName(one) : one.text
+  }
+  const parts = [isDistinct, to && typeText(to), ...names.map(spelling)]
   return `${name}(${[...parts, ...args.map((arg) => identity(arg, scope))].join()})`
 }
 

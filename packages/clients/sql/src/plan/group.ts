@@ -111,10 +111,9 @@ export class Grouping {
       return WINDOW_BOUNDS.get((isQualified ? path[1]! : text).toLowerCase())
     }
     if (expression.type !== 'call' || !aggregateNames.includes(expression.name)) return undefined
-    if (!this.#compiledAggregates.has(id)) {
+    if (!this.#compiledAggregates.has(id))
       this.#compiledAggregates.set(id, this.#compileAggregate(packArguments(expression)))
-      this.#context.onAggregate?.(expression)
-    }
+    this.#context.onAggregate?.(expression)
     return this.#compiledAggregates.get(id)
   }
 

@@ -56,7 +56,7 @@ export interface PlanOptions {
    * history of the source at index `at` begins. Older records join the current version.
    */
   readonly firstVersionTime?: Context['firstVersionTime']
-  /** Receives each distinct aggregate, in the order of the stored states. */
+  /** Receives each use of an aggregate. States are stored in the order of first use. */
   readonly onAggregate?: Context['onAggregate']
   /** A query that `ends` may use `order by` on a stream. A `persistent` query materializes its table. */
   readonly lifetime: 'ends' | 'continuous' | 'persistent'
@@ -86,7 +86,7 @@ function rowResolver(scope: Scope, { dialect, now, onProblem }: PlanOptions): Re
 
 function contextFor(select: Select, options: PlanOptions): Context {
   const { sources, read, onProblem, onSteps, lifetime, firstVersionTime, dialect = DIALECT } = options
-  const scope = new Scope(select, sources)
+  const scope = new Scope(select, sources, dialect)
   const builder = new StreamsBuilder({ value: typedJson })
   if (lifetime !== 'persistent') builder.assumeSingleTask()
   const resolver = rowResolver(scope, options)
@@ -273,7 +273,7 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
     })
 }
 
-function hasGroups({ items, groupBy, having, window }: Select): boolean {
+export function hasGroups({ items, groupBy, having, window }: Select): boolean {
   const selectsAggregate = items.some((item) => !isStar(item) && hasAggregate(item.expression))
   return selectsAggregate || groupBy.length > 0 || having !== null || window !== null
 }

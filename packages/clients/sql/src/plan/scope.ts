@@ -1,5 +1,6 @@
 import { isTyped, keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
+import { DIALECT } from '../functions/legacy.ts'
 import { Time } from '../functions/time.ts'
 import { type ColumnExpression, declaredName, type Expression, type Select, type Value } from '../language/syntax.ts'
 import { ANY, BIGINT, findByName, INTEGER, type SqlType, TIMESTAMP } from '../types/type.ts'
@@ -42,9 +43,12 @@ export class Scope {
   readonly sources: readonly AliasedSource[]
   /** True if the query is over a declared source. Then its names are upper case, and its types are checked. */
   readonly isTyped: boolean
+  /** False in dialects that equate expressions such as `n / 2` and `n / 2.0`. Their state layout depends on it. */
+  readonly hasExactIdentities: boolean
 
   /** `sources` lists the `from` source, followed by the joined sources. */
-  constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[]) {
+  constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[], dialect: number = DIALECT) {
+    this.hasExactIdentities = dialect >= 4
     this.isTyped = isTyped(sources[0]!)
     this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, at) => ({
       ...sources[at]!,
@@ -90,7 +94,8 @@ export class Scope {
   /** Equal for all references to the same column. */
   identity(column: ColumnExpression): string {
     const { at, name, inner } = this.#resolve(column)
-    return columnIdentity(at, [name, ...inner].join('.'))
+    // A quoted name can contain a dot.
+    return columnIdentity(at, [name, ...inner].join(this.hasExactIdentities ? '\0' : '.'))
   }
 
   /** The result name of a column. As in ksqlDB, an ambiguous name is prefixed with its source alias. */
