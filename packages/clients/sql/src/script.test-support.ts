@@ -38,7 +38,7 @@ export class Script extends Session {
 /** Starts a cluster and a script that end with the test. Retention is off, because tests use old timestamps. */
 export async function startScript(
   partitionsByTopic: Record<string, number>,
-): Promise<{ kafka: Kafka; script: Script }> {
+): Promise<{ brokers: readonly string[]; kafka: Kafka; script: Script }> {
   const topics = Object.entries(partitionsByTopic).map(([name, partitions]) => ({ name, partitions }))
   const server = await startKafka({ topics, config: { 'log.retention.ms': '-1' } })
   const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
@@ -48,7 +48,7 @@ export async function startScript(
     await kafka.close()
     await server.stop()
   })
-  return { kafka, script }
+  return { brokers: server.brokers, kafka, script }
 }
 
 export async function recordsOf(kafka: Kafka, topic: string): Promise<ConsumerRecord[]> {

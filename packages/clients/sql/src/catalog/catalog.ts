@@ -45,15 +45,23 @@ export type Command =
 
 /** The streams, tables and persistent queries that result from a command log. Immutable and free of I/O. */
 export class Catalog {
-  static readonly EMPTY: Catalog = new Catalog(new Map(), new Map(), 0)
+  static readonly EMPTY: Catalog = new Catalog(new Map(), new Map(), new Set(), 0)
 
   readonly sources: ReadonlyMap<string, Source>
   /** Keyed by id, oldest first. */
   readonly queries: ReadonlyMap<string, PersistentQuery>
+  /** The topics of streams that hold the results of a terminated query. */
+  readonly formerSinks: ReadonlySet<string>
   /** The number of commands so far. */
   readonly version: number
 
-  private constructor(sources: Catalog['sources'], queries: Catalog['queries'], version: number) {
+  private constructor(
+    sources: Catalog['sources'],
+    queries: Catalog['queries'],
+    formerSinks: ReadonlySet<string>,
+    version: number,
+  ) {
+    this.formerSinks = formerSinks
     this.sources = sources
     this.queries = queries
     this.version = version
@@ -73,7 +81,12 @@ export class Catalog {
   /** A view in which the names of these sources refer to topics. */
   without(names: readonly string[]): Catalog {
     if (names.length === 0) return this
-    return new Catalog(new Map([...this.sources].filter(([name]) => !names.includes(name))), this.queries, this.version)
+    return new Catalog(
+      new Map([...this.sources].filter(([name]) => !names.includes(name))),
+      this.queries,
+      this.formerSinks,
+      this.version,
+    )
   }
 
   /** The queries that read or write a source. */
@@ -105,7 +118,13 @@ export class Catalog {
         for (const { id } of this.queriesOf(command.name).writers) queries.delete(id)
       }
     }
-    return new Catalog(sources, queries, this.version + 1)
+    return new Catalog(sources, queries, this.#formerSinksAfter(sources, queries), this.version + 1)
+  }
+
+  #formerSinksAfter(sources: Catalog['sources'], queries: Catalog['queries']): Set<string> {
+    const ended = [...this.queries.values()].filter(({ id, sink }) => !queries.has(id) && sink.kind === 'stream')
+    const declared = new Set(Array.from(sources.values(), ({ topic }) => topic))
+    return new Set([...this.formerSinks, ...ended.map(({ sink }) => sink.topic)].filter((topic) => declared.has(topic)))
   }
 
   /** Why the command cannot be applied, or null. */

@@ -1,5 +1,7 @@
-import { partitionOfKey } from '@ottla/client'
+import { Kafka, partitionOfKey } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
 import { expect, it } from 'vitest'
+import { RunningQuery } from '../run/persistent-query.ts'
 import { startScript } from '../script.test-support.ts'
 
 const PARTITIONS = 6
@@ -23,4 +25,17 @@ it.each([
   const topic = `${running!.query.applicationId}-groups-repartition`
   const ends = await kafka.admin().offsets.list([topic], 'end')
   expect(ends.filter(({ offset }) => offset > 0)).toHaveLength(1)
+})
+
+it('explains how to continue after partitions were added to a source', async () => {
+  const { brokers, kafka, script } = await startScript({ clicks: 2 })
+  await script.run(`create stream clicks (id string key, page int) with (kafka_topic = 'clicks', value_format = 'json');
+    create table counts as select id, count(*) as n from clicks group by id`)
+  await script.close()
+  await kafka.admin().topics.addPartitions('clicks', 4)
+  const [query] = script.catalog.queries.values()
+  const registry = new RegistryClient('http://127.0.0.1:1')
+  await using newClient = new Kafka({ brokers })
+  const restarted = await RunningQuery.open(query!, { kafka: newClient, registry, onProblem: () => {} })
+  await expect(restarted.run()).rejects.toThrow(`terminate ${query!.id}`)
 })

@@ -117,3 +117,10 @@ it.each([
   },
   60_000,
 )
+
+it('drops nothing that a terminated query has interleaved', async () => {
+  const { script, valuesOf } = await setUp()
+  await script.run('create stream rekeyed as select * from events partition by k')
+  await script.run(`terminate all; create table counts as ${HOURLY} emit final`)
+  expect(await valuesOf('COUNTS')).toEqual(Array.from({ length: 9 }, () => '{"N":600}'))
+}, 60_000)

@@ -1,6 +1,6 @@
 import { sqlApplicationOf } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { KafkaStreams, type KafkaStreamsOptions, ProcessingError } from '@ottla/streams'
+import { KafkaStreams, type KafkaStreamsOptions, ProcessingError, StreamsError } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import type { Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
@@ -78,6 +78,10 @@ export class RunningQuery {
       await this.streams.run().finally(() => this.#ended.abort())
     } catch (error) {
       await this.close()
+      if (error instanceof StreamsError && error.code === 'PARTITION_COUNT_MISMATCH')
+        throw new SqlError(
+          `the partition count of a source has changed, so the state no longer fits it. To recompute the results, terminate ${this.query.id} and create the query again`,
+        )
       throw error instanceof ProcessingError && error.cause instanceof SqlError
         ? new SqlError(`${this.query.id}: ${error.message}`)
         : error

@@ -44,7 +44,9 @@ export function upstreamOf(
  */
 export async function isInterleaved(topic: string, catalog: Catalog, kafka: Kafka): Promise<boolean> {
   const writers = writersOf([topic], catalog)
+  if (catalog.formerSinks.has(topic)) return true
   if (writers.at(-1)?.sink.kind !== 'stream') return false
+  if (writers.some(({ sources }) => catalog.formerSinks.has(sources[0]!.topic))) return true
   const sinks = new Set(writers.map(({ sink }) => sink.topic))
   const joinsStreams = writers.some(({ sources }) => sources.filter(({ kind }) => kind === 'stream').length > 1)
   // The target of an `insert into` is likely to get further writers, whose backlogs must not be late.
