@@ -9,6 +9,7 @@ import type { Numeric } from './define.ts'
 import type { DistinctSets } from './distinct-sets.ts'
 import { listAggregates } from './lists.ts'
 import { divide, isExact, isNumber, negative, simplify } from './numbers.ts'
+import { reversibleAverage, reversibleSum } from './reversible-sum.ts'
 
 /** Combines the values of a group. Its state is a value, so that it can be stored. */
 export interface Aggregate {
@@ -27,8 +28,8 @@ export interface Aggregate {
   readonly result: (state: Value) => Value
 }
 
-/** Receives the input type and any constant arguments. Throws SqlError. */
-export type AggregateFactory = (type: SqlType, options: readonly Value[]) => Aggregate
+/** Receives the input type and any constant arguments. `isReversible` asks for exact retractions. Throws SqlError. */
+export type AggregateFactory = (type: SqlType, options: readonly Value[], isReversible?: boolean) => Aggregate
 
 /** The exact sum of integers and decimals, the floating-point sum with its compensation term, and the count. */
 type Sum = readonly [exact: Numeric, float: number | null, compensation: number, count: number]
@@ -94,16 +95,19 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   }),
   count_distinct: countDistinct,
   'count distinct': countDistinct,
-  sum: (type) => ({
-    ...sumAggregate(type),
-    type: isNumeric(type) ? type : NUMBER,
-    result: (state) => total(state as Sum),
-  }),
-  sum_list: (type) => {
+  sum: (type, _options, isReversible) =>
+    isReversible && type.kind === 'DOUBLE'
+      ? { ...reversibleSum, type }
+      : {
+          ...sumAggregate(type),
+          type: isNumeric(type) ? type : NUMBER,
+          result: (state) => total(state as Sum),
+        },
+  sum_list: (type, _options, isReversible) => {
     const item = itemOf(type)
     if (type.kind !== 'ANY' && (type.kind !== 'ARRAY' || !(item.kind === 'ANY' || isNumeric(item))))
       throw new SqlError('sum_list needs an array of numbers')
-    const sum = singleArgAggregates['sum']!(item, [])
+    const sum = singleArgAggregates['sum']!(item, [], isReversible)
     const forEachItem =
       (change: Aggregate['merge']) =>
       (state: Value, items: Value): Value => {
@@ -113,7 +117,8 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
     return { ...sum, add: forEachItem(sum.add), remove: forEachItem(sum.remove!) }
   },
   correlation,
-  avg: (type) => {
+  avg: (type, _options, isReversible) => {
+    if (isReversible && type.kind === 'DOUBLE') return { ...reversibleSum, type, result: reversibleAverage }
     const isDouble = type.kind === 'DOUBLE' || digitsOf(type) !== null
     const result = (state: Sum): Value =>
       state[3] === 0 ? 0 : isDouble ? Number(total(state)) / state[3] : average(state)

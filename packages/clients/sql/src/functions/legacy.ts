@@ -16,7 +16,7 @@ import { asText } from './text.ts'
 
 /**
  * The dialect of new queries. Dialect 3 has the functions of dialect 2, but stores and partitions its state
- * differently. Dialect 4 no longer shares one state between similar aggregates.
+ * differently. Dialect 4 no longer shares one state between similar aggregates, and sums a table's doubles exactly.
  */
 export const DIALECT = 4
 
