@@ -11,6 +11,7 @@ import {
   type Drop,
   declaredName,
   type InsertSelect,
+  mentionsColumn,
   type Properties,
   type QueryAction,
   type Select,
@@ -173,6 +174,11 @@ async function planPersistent(
   const inputs = await resolveInputs(select, catalog, environment, (topics) =>
     copyReader(select, topics, environment, true),
   )
+  // A replacement can select the keys that its stores already hold, without reading their records again.
+  if (previous !== undefined)
+    for (const source of inputs.sources)
+      if (keyColumns(source).length > 0 || mentionsColumn(select, ['_KEY']))
+        await inputs.reader.isMasked(source.topic, null, {}, 'key')
   const current = inputs.sources.map((source) =>
     dialect === 1 ? { ...source, key: legacyEncoding(source.key), value: legacyEncoding(source.value) } : source,
   )

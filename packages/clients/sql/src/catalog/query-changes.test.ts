@@ -9,13 +9,13 @@ import { Script } from '../script.test-support.ts'
 import { Catalog } from './catalog.ts'
 import { type Change, checksum, draftCommand } from './commands.ts'
 
-const server = await startKafka({ topics: ['s', 'r', 't', 'u', 'raw'] })
+const server = await startKafka({ topics: ['s', 'r', 't', 'u', 'raw', 'people'], registry: true })
 const kafka = new Kafka({ brokers: server.brokers })
 afterAll(async () => {
   await kafka.close()
   await server.stop()
 })
-const environment: Environment = { kafka, registry: new RegistryClient('http://127.0.0.1:1'), onProblem: () => {} }
+const environment: Environment = { kafka, registry: new RegistryClient(server.registryUrl), onProblem: () => {} }
 
 const declare = (kind: string, name: string, columns: string): string =>
   `create or replace ${kind} ${name} (${columns}) with (kafka_topic = '${name}', value_format = 'json');`
@@ -150,4 +150,12 @@ it('refuses to aggregate a `_value` that has gained a column', async () => {
   const statement = table('k, count_distinct(_value) as n from s group by k')
   const before = await catalogAfter(SOURCES + statement + S.replace('b int', 'b int, d int'))
   await expect(catalogAfter(statement, before)).rejects.toThrow('without the new column D')
+})
+
+it('does not let a replacement select stored keys that have since been tagged', async () => {
+  const join = stream('a, age from s join people on a = age')
+  const before = await catalogAfter(S + declare('table', 'people', 'email string primary key, age int') + join)
+  const fields = [{ name: 'email', type: 'string', 'confluent:tags': ['PII'] }]
+  await environment.registry.register('people-key', 'AVRO', JSON.stringify({ type: 'record', name: 'P', fields }), true)
+  await expect(catalogAfter(join.replace('age from', 'age, email from'), before)).rejects.toThrow('--unmask')
 })
