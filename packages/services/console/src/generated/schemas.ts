@@ -3012,6 +3012,30 @@ export const schemas: Readonly<Record<string, object>> = {
     ],
     "description": "`open` means that the transaction of the record, or an earlier one in its partition, has not ended."
   },
+  "RecordWindow": {
+    "type": "object",
+    "properties": {
+      "start": {
+        "type": "number"
+      },
+      "end": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Only a session stores its end."
+      }
+    },
+    "required": [
+      "start",
+      "end"
+    ],
+    "description": "The window of a key, in ms since 1970."
+  },
   "RecordRow": {
     "type": "object",
     "properties": {
@@ -3042,6 +3066,17 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "The beginning of the key. Bytes that are not text look like `0x00ff`. null if there is no key."
+      },
+      "window": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/RecordWindow"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Only with `keyWindow`. null if the key is masked or has no such window, in which case `key` is the whole key."
       },
       "value": {
         "anyOf": [
@@ -3336,6 +3371,17 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ]
+      },
+      "window": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/RecordWindow"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "As in `RecordRow`."
       },
       "value": {
         "anyOf": [
