@@ -128,6 +128,7 @@ test('a query shows its skipped records, and can be paused and resumed', async (
     await page.getByRole('button', { name }).click()
     await page.getByRole('dialog').getByRole('button', { name }).click()
   }
+  await page.goto('/sql')
   await run(`create stream typed (total int) with (kafka_topic = 'orders', value_format = 'json');
 create stream copied as select * from typed`)
   await producer.send('orders', { value: 'not JSON' })
