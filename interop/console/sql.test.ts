@@ -125,7 +125,10 @@ select page, n from sessions emit changes`)
 
 test('a query shows its skipped records, and can be paused and resumed', async () => {
   const confirm = async (name: string): Promise<void> => {
-    await page.getByRole('button', { name }).click()
+    await page
+      .getByRole('row', { name: /orders COPIED/ })
+      .getByRole('button', { name })
+      .click()
     await page.getByRole('dialog').getByRole('button', { name }).click()
   }
   await page.goto('/sql')
