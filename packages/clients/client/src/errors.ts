@@ -93,7 +93,18 @@ export function toKafkaError(error: unknown, details: KafkaErrorDetails = {}): E
     const message = `${request}${at} got a response that cannot be read: ${error.message}`
     return new KafkaError('UNKNOWN_SERVER_ERROR', message, { ...details, cause: error })
   }
-  return error instanceof Error ? error : new Error(String(error))
+  return toError(error)
+}
+
+/** Application code can throw anything, including null and objects that cannot be converted to a string. */
+export function toError(thrown: unknown): Error {
+  if (thrown instanceof Error) return thrown
+  const { message } = Object(thrown) as { readonly message?: unknown }
+  try {
+    return new Error(typeof message === 'string' ? message : String(thrown), { cause: thrown })
+  } catch {
+    return new Error('an object without a message was thrown', { cause: thrown })
+  }
 }
 
 function networkFailure(error: NetworkError, what: string, details: KafkaErrorDetails): KafkaError {

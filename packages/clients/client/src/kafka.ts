@@ -1,4 +1,4 @@
-import { type Logger, type LogLevel, type RuleDeadLetter, type SaslOptions } from '@ottla/base'
+import { type Logger, type LogLevel, option, type RuleDeadLetter, type SaslOptions } from '@ottla/base'
 import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { Admin } from './admin/admin.ts'
 import { clientAuthenticator } from './authenticator.ts'
@@ -7,6 +7,7 @@ import { Consumer } from './consumer/consumer.ts'
 import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options.ts'
 import { Engine } from './engine/engine.ts'
 import type { ConnectionOptions } from './engine/options.ts'
+import { type ConsumerHealth, type Health, HealthCheck, type HealthOptions } from './health.ts'
 import { nodeWorld } from './node-world.ts'
 import { CLIENT_OPTIONS, CONSUMER_OPTIONS, PRODUCER_OPTIONS, SHARE_CONSUMER_OPTIONS } from './option-names.ts'
 import type { ProducerOptions } from './producer/options.ts'
@@ -46,7 +47,8 @@ export class Kafka {
   /** @internal For other packages of Ottla that send their own requests. */
   readonly engine: Engine
   readonly #producers = new Set<Producer>()
-  readonly #consumers = new Set<{ close(): Promise<void> }>()
+  readonly #consumers = new Set<{ close(): Promise<void>; health(): ConsumerHealth }>()
+  readonly #healthCheck: HealthCheck
 
   /** Throws a KafkaError INVALID_ARGUMENT for an unknown option, or a value of the wrong type. */
   constructor(options: KafkaOptions) {
@@ -74,6 +76,7 @@ export class Kafka {
           }
     // A client derived from another one shares its network, and so inherits `isPlaintext` instead of receiving `tls`.
     this.engine = new Engine({ isPlaintext: tls === false, ...engineOptions, ...authenticate, ...schemas }, clientWorld)
+    this.#healthCheck = new HealthCheck(this.engine, () => Array.from(this.#consumers, (one) => one.health()))
   }
 
   /**
@@ -92,7 +95,7 @@ export class Kafka {
     options: ShareConsumerOptions<S>,
   ): ShareConsumer<RecordOf<S>> {
     checkOptions('the share consumer', options, SHARE_CONSUMER_OPTIONS)
-    const consumer = new ShareConsumer<RecordOf<S>>(this.engine, options)
+    const consumer = new ShareConsumer<RecordOf<S>>(this.engine, options, () => this.#consumers.delete(consumer))
     this.#consumers.add(consumer)
     return consumer
   }
@@ -114,6 +117,15 @@ export class Kafka {
     const consumer = new Consumer<RecordOf<S>>(this.engine, options, () => this.#consumers.delete(consumer))
     this.#consumers.add(consumer)
     return consumer
+  }
+
+  /**
+   * Sends a small request to every broker, connecting if necessary, and reports the results with the state of each
+   * consumer. It needs no ACLs, resolves within `timeoutMs`, and rejects only for an invalid option.
+   */
+  async health(options: HealthOptions = {}): Promise<Health> {
+    checkOptions('`health`', options, { timeoutMs: option.number })
+    return await this.#healthCheck.run(options)
   }
 
   /**

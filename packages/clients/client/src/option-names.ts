@@ -16,11 +16,11 @@ const COMPRESSION = knownAs(oneOf(...CODEC_NAMES), 'compression.type', 'compress
 const AUTO_CREATION = knownAs(option.boolean, 'allow.auto.create.topics')
 const TOPICS = arrayOf(anyOf(option.string, option.object))
 const EACH_RECORD = knownAs(option.function, 'eachMessage')
-const CONCURRENCY: OptionRule = {
+const AT_LEAST_ONE: OptionRule = {
   expected: 'a number of at least 1',
   accepts: (value) => typeof value === 'number' && value >= 1,
-  foreignNames: ['partitionsConsumedConcurrently'],
 }
+const CONCURRENCY = knownAs(AT_LEAST_ONE, 'partitionsConsumedConcurrently')
 const TIMESTAMP: OptionRule = {
   expected: '{ timestamp: number }',
   accepts: (value) => option.number.accepts((value as { timestamp?: unknown } | null)?.timestamp),
@@ -40,6 +40,7 @@ export const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
   tracing: option.boolean,
   requestTimeoutMs: knownAs(option.number, 'socket.timeout.ms'),
   connectTimeoutMs: knownAs(option.number, 'connectionTimeout', 'socket.connection.setup.timeout.ms'),
+  connectionsMaxIdleMs: AT_LEAST_ONE,
   callTimeoutMs: knownAs(option.number, 'retry', 'retries', 'default.api.timeout.ms'),
   metadataMaxAgeMs: knownAs(option.number, 'topic.metadata.refresh.interval.ms'),
   missingTopicTimeoutMs: knownAs(option.number, 'topic.metadata.propagation.max.ms'),

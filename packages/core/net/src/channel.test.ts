@@ -111,6 +111,15 @@ describe('a channel', () => {
     expect(keysOf(server)).toEqual([API_VERSIONS, 3, API_VERSIONS, 3])
   })
 
+  it('replaces a connection only after it has been idle for too long', async () => {
+    const { server, channel } = await world({ maxIdleMs: 1000 })
+    for (const idleMs of [0, 900, 900, 1100]) {
+      await server.clock.runFor(idleMs)
+      await server.clock.drive(channel.request(MetadataRequestType, METADATA))
+    }
+    expect(keysOf(server)).toEqual([API_VERSIONS, 3, 3, 3, API_VERSIONS, 3])
+  })
+
   it('rejects waiting requests when it cannot connect, and waits longer after each failure', async () => {
     const { server, channel } = await world({ address: { host: 'broker', port: 1 } })
     const waits: number[] = []

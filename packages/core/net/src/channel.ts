@@ -38,6 +38,11 @@ export interface ChannelOptions {
   readonly requestTimeoutMs?: number
   /** The maximum time to connect, in ms. Default 10 s, like `socket.connection.setup.timeout.ms`. */
   readonly connectTimeoutMs?: number
+  /**
+   * A connection that has sent nothing for this long, in ms, is replaced before the next request, because a NAT gateway
+   * may have dropped it silently. By default, connections are never replaced.
+   */
+  readonly maxIdleMs?: number
   /** The initial reconnect backoff, which doubles with each failure. Default 50 ms. */
   readonly reconnectBackoffMs?: number
   /** The maximum reconnect backoff. Default 1 s. */
@@ -111,6 +116,8 @@ export class Channel {
   #retryAt = 0
   #throttledUntil = 0
   #reauthenticateAt = Infinity
+  /** When the connection was last used, on both clocks: the monotonic one stops while a machine is suspended. */
+  readonly #lastUsed = { monotonicMs: 0, wallMs: 0 }
   #timer: Timer | null = null
   #closed = false
   #lastError: Error | null = null
@@ -164,6 +171,7 @@ export class Channel {
   ): Promise<R> {
     const { signal } = options
     if (signal?.aborted === true) return Promise.reject(signal.reason as Error)
+    this.#dropIfExpired()
     const sent =
       this.#queue.length === 0 && this.#canSend()
         ? this.#send(this.#connection!, type, body, options)
@@ -179,11 +187,13 @@ export class Channel {
     body: Q | ((version: number) => Q),
     options: Pick<ChannelRequestOptions, 'maxVersion'> = {},
   ): Promise<void> {
+    this.#dropIfExpired()
     return new Promise((resolve, reject) => {
       this.#queue.push({
         fail: reject,
         send: (connection) => {
           connection.send(type, ...this.#resolveVersion(connection, type, body, options.maxVersion))
+          this.#markUsed()
           resolve()
         },
       })
@@ -198,6 +208,7 @@ export class Channel {
 
   /** Resolves when the channel is connected and authenticated. Rejects with the error if that fails. */
   connect(): Promise<PeerConnection> {
+    this.#dropIfExpired()
     return new Promise((resolve, reject) => {
       this.#queue.push({ fail: reject, send: resolve })
       this.#pump()
@@ -242,6 +253,7 @@ export class Channel {
     const [version, message] = this.#resolveVersion(connection, type, body, options.maxVersion)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs
     const { borrow, responseBudget } = options
+    this.#markUsed()
     let response: R
     try {
       response = await connection.request(type, type.response, version, message, timeoutMs, borrow, responseBudget)
@@ -253,6 +265,25 @@ export class Channel {
     const { throttleTimeMs } = response as { readonly throttleTimeMs?: number }
     if (throttleTimeMs !== undefined && throttleTimeMs > 0) this.#throttle(throttleTimeMs)
     return response
+  }
+
+  /** Responses do not count, because a thawed process may read one that arrived long ago. */
+  #markUsed(): void {
+    const { clock, maxIdleMs } = this.#options
+    if (maxIdleMs === undefined) return
+    this.#lastUsed.monotonicMs = clock.monotonic()
+    this.#lastUsed.wallMs = clock.now()
+  }
+
+  /** Enforces `maxIdleMs` on use. A timer could not: it does not fire while the process is frozen. */
+  #dropIfExpired(): void {
+    const { clock, maxIdleMs } = this.#options
+    const connection = this.#connection
+    if (maxIdleMs === undefined || connection === null || this.#isConnecting || this.load > 0) return
+    const idleMs = Math.max(clock.monotonic() - this.#lastUsed.monotonicMs, clock.now() - this.#lastUsed.wallMs)
+    if (idleMs <= maxIdleMs || connection.transport.queuedBytes > 0) return
+    this.#connection = null
+    connection.close()
   }
 
   #checkNode(connection: PeerConnection, apiKey: number, response: object): void {
@@ -359,6 +390,7 @@ export class Channel {
     this.#throttledUntil = 0
     this.#wrongNodeDetector?.reset()
     this.#connection = connection
+    this.#markUsed()
     connection.onceClosed(() => {
       if (this.#connection !== connection) return
       this.#connection = null

@@ -82,6 +82,8 @@ export class AssignedPartition {
   highWatermark = -1
   lastStableOffset = -1
   logStartOffset = -1
+  /** The monotonic time of the last response that contained these three offsets. */
+  offsetsUpdatedAt: number = -Infinity
 
   constructor(
     topic: string,

@@ -2,7 +2,8 @@ import type { LogPosition } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
-import { KafkaError } from '../errors.ts'
+import { KafkaError, toError } from '../errors.ts'
+import type { ConsumerHealth } from '../health.ts'
 import { RUN_OPTIONS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
@@ -13,7 +14,7 @@ import type { OffsetAndMetadata } from './group/group-offsets.ts'
 import { GroupSession } from './group/group-session.ts'
 import type { ConsumerGroupMetadata } from './group/membership.ts'
 import { groupSettingsOf } from './group/options.ts'
-import { type ConsumerLag, lagOf } from './lag.ts'
+import { type ConsumerLag, fetchCutoff, hasStaleOffsets, isFetchStalled, lagOf } from './lag.ts'
 import {
   type ConsumerOptions,
   type FetchSettings,
@@ -53,6 +54,10 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   #unsubscribeMetadata: () => void = () => {}
   #closing: Promise<void> | null = null
   #isRunning = false
+  /** True once the application has asked for records. */
+  #isConsuming = false
+  /** The error that ended the last run or loop. */
+  #failure: Error | null = null
 
   readonly #onClosed: () => void
 
@@ -179,10 +184,37 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   /**
    * Returns the consumer lag of each partition, according to the last responses of the brokers. It sends no request.
+   * Check `isStale` before you trust a low value.
    */
   lag(): ConsumerLag[] {
-    const now = this.#engine.world.clock.now()
-    return Array.from(this.#fetcher.partitions.values(), (partition) => lagOf(partition, this.#settings, now))
+    const { clock } = this.#engine.world
+    const now = clock.now()
+    const cutoff = fetchCutoff(this.#settings, clock.monotonic())
+    return Array.from(this.#fetcher.partitions.values(), (partition) =>
+      lagOf(partition, this.#settings, now, hasStaleOffsets(partition, this.#fetcher.sessionOf(partition), cutoff)),
+    )
+  }
+
+  /** Returns the current state without sending a request. `Kafka.health` includes it. */
+  health(): ConsumerHealth {
+    const groupId = this.#group?.identity.groupId ?? null
+    if (this.#failure !== null) return { groupId, state: 'failed', reason: this.#failure.message }
+    if (this.#feed.stopped) return { groupId, state: 'stopped', reason: null }
+    if (!this.#isConsuming) return { groupId, state: 'idle', reason: null }
+    const reason = this.#stallReason()
+    if (reason !== null) return { groupId, state: 'stalled', reason }
+    const isJoining = this.#group?.isJoining ?? (this.#topics.length > 0 && this.#fetcher.partitions.size === 0)
+    return { groupId, state: isJoining ? 'joining' : 'running', reason: null }
+  }
+
+  #stallReason(): string | null {
+    if (this.#group?.hasPollTimedOut === true) return 'a handler has exceeded `maxPollIntervalMs`'
+    const cutoff = fetchCutoff(this.#settings, this.#engine.world.clock.monotonic())
+    for (const assigned of this.#fetcher.partitions.values()) {
+      if (isFetchStalled(assigned, this.#fetcher.sessionOf(assigned), cutoff))
+        return `topic "${assigned.topic}" partition ${assigned.partition} cannot be fetched`
+    }
+    return null
   }
 
   /**
@@ -243,16 +275,29 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (options.eachBatch !== undefined && this.#feed.retry !== null) {
       throw new KafkaError('INVALID_ARGUMENT', '`retry` only works with single records: use `eachRecord`')
     }
-    await this.#ensureStarted()
-    this.#isRunning = true
-    await run(this.#feed, options)
+    try {
+      await this.#ensureStarted()
+      this.#isRunning = true
+      await run(this.#feed, options)
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #fail(error: unknown): never {
+    this.#failure = toError(error)
+    throw error
   }
 
   /**
    * Use it as `for await (const record of consumer)`. A record counts as processed when the loop requests the next one.
    */
   [Symbol.asyncIterator](): AsyncIterableIterator<R, undefined> {
-    return new RecordIterator(this.#feed, () => this.#ensureStarted())
+    return new RecordIterator(
+      this.#feed,
+      () => this.#ensureStarted(),
+      (error) => this.#fail(error),
+    )
   }
 
   /**
@@ -297,6 +342,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   #ensureStarted(): Promise<void> {
+    this.#isConsuming = true
+    this.#failure = null
     if (this.#topics.length === 0 || this.#feed.stopped) return RESOLVED
     if (this.#group !== null) return this.#group.join(() => this.#resolveTopics())
     this.#started ??= this.#assignAllPartitions().catch((error: unknown) => {

@@ -34,6 +34,9 @@ const LARGEST_EPOCH = 2 ** 31 - 1
  * to `set` or `delete` since the previous one.
  */
 export class FetchSession {
+  /** The monotonic times of the last request and the last successful response. The fetcher sets them. */
+  requestedAt: number = -Infinity
+  respondedAt: number = -Infinity
   readonly #settings: FetchSettings
   #id = 0
   #epoch = 0
@@ -44,6 +47,8 @@ export class FetchSession {
   /** The keys at which `#desired` and `#sent` may differ. */
   readonly #changed = new Set<string>()
   readonly #topicNames = new Map<Uuid, string>()
+  /** The keys that were added to `#sent` after the last response. */
+  readonly #unconfirmed = new Set<string>()
 
   constructor(settings: FetchSettings) {
     this.#settings = settings
@@ -80,6 +85,11 @@ export class FetchSession {
   covers(partition: AssignedPartition): boolean {
     const sent = this.#sent.get(partition.key)
     return sent?.partition === partition && sent.generation === partition.fetchGeneration
+  }
+
+  /** True if the last response applied to the partition. A response omits partitions that have not changed. */
+  hasConfirmed(partition: AssignedPartition): boolean {
+    return this.#sent.get(partition.key)?.partition === partition && !this.#unconfirmed.has(partition.key)
   }
 
   /** Finds a partition of the response. Returns null if its data is obsolete, for example after a seek. */
@@ -122,6 +132,7 @@ export class FetchSession {
       } else if (!isSame(sent, desired)) {
         // The topic was recreated, or an upgrade has given it an id.
         if (sent !== undefined && sent.topicId !== desired.topicId) this.reset()
+        if (sent?.partition !== desired.partition) this.#unconfirmed.add(key)
         updated.push(desired)
         this.#sent.set(key, desired)
       }
@@ -145,6 +156,7 @@ export class FetchSession {
       this.reset()
       return false
     }
+    if (this.#unconfirmed.size > 0) this.#unconfirmed.clear()
     // The id is 0 if the broker's session cache is full.
     this.#id = response.sessionId
     this.#epoch = response.sessionId === 0 ? 0 : this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1

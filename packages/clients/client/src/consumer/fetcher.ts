@@ -88,6 +88,11 @@ export class Fetcher {
     return this.#ready.size > 0
   }
 
+  /** The session with the broker that the partition was last fetched from. */
+  sessionOf(partition: AssignedPartition): FetchSession | undefined {
+    return this.#brokerStates.get(partition.sourceId)?.session
+  }
+
   add(partition: AssignedPartition): void {
     this.#untrack(partition.key)
     this.#partitions.set(partition.key, partition)
@@ -324,6 +329,8 @@ export class Fetcher {
     const body = session.request(maxBytes, immediate)
     const { lane, fetchMaxWaitMs, responseBudget } = this.#settings
     const { requestTimeoutMs = 30_000 } = this.#engine.options
+    const { clock } = this.#engine.world
+    session.requestedAt = clock.monotonic()
     try {
       const response = await this.#engine.attempt(FetchRequestType, body, broker(id), {
         ...session.versionLimit,
@@ -333,7 +340,10 @@ export class Fetcher {
         errorOf: () => ErrorCode.NONE,
       })
       if (this.#closed) return
-      if (session.accept(response)) this.#handleResponse(response, session)
+      if (session.accept(response)) {
+        session.respondedAt = clock.monotonic()
+        this.#handleResponse(response, session)
+      }
     } catch (error) {
       if (this.#closed) return
       session.reset()
@@ -389,6 +399,7 @@ export class Fetcher {
           partition.topicId = topic.topicId
           learnedTopicId = true
         }
+        if (data.errorCode === ErrorCode.NONE) partition.offsetsUpdatedAt = session.respondedAt
         if (data.errorCode !== ErrorCode.NONE) this.#handlePartitionError(partition, data, response)
         else hasNewRecords = this.#handlePartitionData(partition, data, total) || hasNewRecords
       }

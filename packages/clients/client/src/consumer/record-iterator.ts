@@ -10,13 +10,15 @@ import type { ConsumerRecord } from './record.ts'
 export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implements AsyncIterableIterator<R, undefined> {
   readonly #feed: Feed<R>
   readonly #begin: () => Promise<void>
+  readonly #onError: (error: unknown) => never
   #batch: Batch<R> | null = null
   #nextIndex = 0
   /** The span of the current record. */
   #span: OpenSpan | null = null
 
   /** Calls `begin` before it delivers the first record. */
-  constructor(feed: Feed<R>, begin: () => Promise<void>) {
+  constructor(feed: Feed<R>, begin: () => Promise<void>, onError: (error: unknown) => never) {
+    this.#onError = onError
     this.#feed = feed
     this.#begin = begin
   }
@@ -34,7 +36,7 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
         return Promise.resolve(this.#deliver(batch))
       }
     }
-    return this.#nextFromNewBatch()
+    return this.#nextFromNewBatch().catch(this.#onError)
   }
 
   return(): Promise<IteratorResult<R, undefined>> {

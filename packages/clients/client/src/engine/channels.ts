@@ -3,7 +3,7 @@ import { Channel, type ChannelOptions, ReadBuffer } from '@ottla/net'
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'
-import { DEFAULT_CLIENT_ID, type EngineOptions } from './options.ts'
+import { DEFAULT_CLIENT_ID, DEFAULT_CONNECTIONS_MAX_IDLE_MS, type EngineOptions } from './options.ts'
 
 /**
  * A client's channels, one per address and lane. Most requests share the default lane. Requests that may block on the
@@ -33,6 +33,7 @@ export class Channels {
       pool: new BufferPool(),
       readBuffer: new ReadBuffer(),
       minLinkedBytes: MIN_LINKED_BYTES,
+      maxIdleMs: options.connectionsMaxIdleMs ?? DEFAULT_CONNECTIONS_MAX_IDLE_MS,
       knownNodes: new Set(),
       isWrongNode: (errorCode) => WRONG_NODE_ERRORS.has(errorCode),
       ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),

@@ -14,6 +14,11 @@ export interface ConnectionOptions {
   readonly requestTimeoutMs?: number
   /** The maximum time to connect to an address, in ms. Default 10 s. */
   readonly connectTimeoutMs?: number
+  /**
+   * A connection that has been unused for this long, in ms, is replaced before its next request. Keep it below the idle
+   * timeout of any NAT gateway or load balancer on the way. Default 3 min. Infinity keeps connections.
+   */
+  readonly connectionsMaxIdleMs?: number
   /** The maximum time for a call with all its retries, in ms. Default 60 s. */
   readonly callTimeoutMs?: number
   /**
@@ -45,6 +50,8 @@ export interface EngineOptions extends ConnectionOptions {
 
 export const DEFAULT_CLIENT_ID = 'ottla'
 export const DEFAULT_CALL_TIMEOUT_MS = 60_000
+/** Azure's load balancers drop idle connections after 240 s, and AWS's NAT gateways after 350 s. */
+export const DEFAULT_CONNECTIONS_MAX_IDLE_MS = 180_000
 export const DEFAULT_METADATA_MAX_AGE_MS = 300_000
 export const DEFAULT_PARTITION_DISCOVERY_MS = 15_000
 export const DEFAULT_MISSING_TOPIC_TIMEOUT_MS = 5000

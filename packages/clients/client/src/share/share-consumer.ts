@@ -7,6 +7,7 @@ import { isNonRetriable } from '../consumer/retry.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { addToGroup } from '../group-by.ts'
+import type { ConsumerHealth } from '../health.ts'
 import { SHARE_RUN_OPTIONS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
@@ -80,9 +81,15 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   #stopped = false
   #error: Error | null = null
   #running: Promise<void> | null = null
+  readonly #onClosed: () => void
 
   /** @internal */
-  constructor(engine: Engine, options: ShareConsumerOptions<string | Topic<unknown, unknown>>) {
+  constructor(
+    engine: Engine,
+    options: ShareConsumerOptions<string | Topic<unknown, unknown>>,
+    onClosed: () => void = () => {},
+  ) {
+    this.#onClosed = onClosed
     this.#engine = engine
     this.#options = options
     this.#spans = new Spans(engine, options.groupId)
@@ -109,6 +116,15 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     return this.#running
   }
 
+  /** Returns the current state without sending a request. A share consumer never reports `stalled`. */
+  health(): ConsumerHealth {
+    const { groupId } = this.#options
+    if (this.#error !== null) return { groupId, state: 'failed', reason: this.#error.message }
+    if (this.#stopped) return { groupId, state: 'stopped', reason: null }
+    if (this.#running === null) return { groupId, state: 'idle', reason: null }
+    return { groupId, state: this.#member.isStable ? 'running' : 'joining', reason: null }
+  }
+
   /** Stops delivering records. */
   stop(): void {
     this.#stopped = true
@@ -123,6 +139,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   async close(): Promise<void> {
     this.stop()
     await this.#running?.catch(() => {})
+    this.#onClosed()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -9,6 +9,8 @@ export type ShareAssignment = readonly { readonly topicId: Uuid; readonly partit
 /** A member of a share group (KIP-932). It sends heartbeats, and their responses contain the partitions to read. */
 export class ShareMember {
   readonly memberId: Uuid
+  /** True if the last heartbeat succeeded. */
+  isStable = false
   readonly #engine: Engine
   readonly #groupId: string
   readonly #topics: readonly string[]
@@ -49,11 +51,13 @@ export class ShareMember {
           to,
         )
         this.#epoch = response.memberEpoch
+        this.isStable = true
         const { topicPartitions } = response.assignment ?? { topicPartitions: null }
         if (topicPartitions !== null) this.#onAssigned(topicPartitions)
         await this.#pause(response.heartbeatIntervalMs)
         continue
       } catch (error) {
+        this.isStable = false
         if (!(error instanceof KafkaError)) throw error
         errorCode = error.errorCode
         if (!error.retriable && !FENCED_ERRORS.has(errorCode)) throw error

@@ -47,6 +47,10 @@ export class ClassicMember implements Membership, RebalanceHandler {
     return this.#rebalancer.identity
   }
 
+  get isStable(): boolean {
+    return this.#rebalancer.isStable
+  }
+
   start(): void {
     this.#rebalancer.start()
   }

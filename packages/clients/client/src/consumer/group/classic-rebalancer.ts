@@ -44,6 +44,8 @@ type StepOutcome<T> = { readonly response: T } | 'again' | 'as a new member'
  * assignment, and SyncGroup distributes it. Members then heartbeat until the next rebalance.
  */
 export class ClassicRebalancer {
+  /** False during a rebalance, and while heartbeats fail. */
+  isStable = false
   readonly #engine: Engine
   readonly #options: MembershipOptions
   readonly #handler: RebalanceHandler
@@ -115,6 +117,7 @@ export class ClassicRebalancer {
     try {
       while (!this.#hasLeft) {
         this.#needsRejoin = false
+        this.isStable = false
         await this.#keepAlive(this.#handler.prepare())
         if (!this.#hasLeft && (await this.#join())) await this.#heartbeatLoop()
       }
@@ -200,6 +203,7 @@ export class ClassicRebalancer {
   /** Sends heartbeats until the next rebalance begins. */
   async #heartbeatLoop(): Promise<void> {
     while (!this.#hasLeft && !this.#needsRejoin) {
+      this.isStable = true
       await this.#pause(this.#options.heartbeatIntervalMs)
       if (this.#hasLeft || this.#needsRejoin) return
       const heartbeat = await this.#sendToCoordinator(
@@ -260,6 +264,7 @@ export class ClassicRebalancer {
         return 'as a new member'
       if (!isRetriable && !errorInfo(errorCode).retriable)
         throw this.#toError(errorCode, type.name.replace(/Request$/, ''))
+      this.isStable = false
       this.#engine.forget(to, errorCode)
       await this.#pause(backoffMs(retries, RETRY_MS, MAX_RETRY_MS))
       if (this.#hasLeft) return 'again'

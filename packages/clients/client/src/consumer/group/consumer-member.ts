@@ -14,6 +14,7 @@ import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } f
  * heartbeats tell each member its partitions. Members never wait for each other.
  */
 export class ConsumerMember implements Membership {
+  isStable = false
   readonly #engine: Engine
   readonly #options: MembershipOptions
   readonly #assignee: Assignee
@@ -95,6 +96,7 @@ export class ConsumerMember implements Membership {
           retries = 0
           continue
         }
+        this.isStable = false
         if (this.#hasLeft) return
         const to = groupCoordinator(this.#options.groupId)
         this.#heartbeats.reset()
@@ -149,6 +151,7 @@ export class ConsumerMember implements Membership {
     }
     this.#errorMessage = response.errorMessage
     if (response.errorCode !== ErrorCode.NONE) return response.errorCode
+    this.isStable = true
     if (response.target !== null) {
       this.#target = response.target
       if (!this.#isReconciling) this.#reconciled = this.#reconcile()

@@ -39,6 +39,8 @@ export class GroupSession implements Assignee {
   readonly #closeListeners = new Set<() => void>()
   /** True after `close` has waited for the current records. */
   #hasDrained = false
+  /** True while this consumer stays out of the group, because a handler has exceeded `maxPollIntervalMs`. */
+  hasPollTimedOut = false
 
   constructor(
     engine: Engine,
@@ -71,6 +73,10 @@ export class GroupSession implements Assignee {
   get metadata(): ConsumerGroupMetadata {
     this.#revokedInProgress = this.#revokedInProgress.filter(({ partition }) => partition.isInUse)
     return this.#revokedInProgress[0]?.identity ?? this.identity
+  }
+
+  get isJoining(): boolean {
+    return this.#joined !== null && this.#membership?.isStable !== true
   }
 
   get owned(): readonly TopicPartition[] {
@@ -109,6 +115,7 @@ export class GroupSession implements Assignee {
     this.#membership = usesServerAssignment
       ? new ConsumerMember(this.#engine, options, this.#topics, this, heartbeats)
       : new ClassicMember(this.#engine, options, this.#topics, this.#settings.assignors, this)
+    this.hasPollTimedOut = false
     this.#membership.start()
     this.#pollTimer.start()
   }
@@ -118,6 +125,7 @@ export class GroupSession implements Assignee {
     const membership = this.#membership
     if (membership === null || this.#closed) return
     this.#pollTimer.stop()
+    this.hasPollTimedOut = true
     const { identity } = membership
     this.#membership = null
     const { groupId, maxPollIntervalMs } = this.#settings

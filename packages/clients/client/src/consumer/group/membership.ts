@@ -32,6 +32,8 @@ export interface Assignee {
 /** A member of a group, from `start` to `leave`. */
 export interface Membership {
   readonly identity: ConsumerGroupMetadata
+  /** False while the member joins, or cannot reach the coordinator. */
+  readonly isStable: boolean
   start(): void
   /** Call when the topics have changed. */
   subscribe(topics: readonly string[]): void

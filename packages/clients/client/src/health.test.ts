@@ -1,0 +1,72 @@
+import { silentLogger } from '@ottla/base'
+import { describe, expect, it } from 'vitest'
+import { Kafka } from './index.ts'
+import { eventually, startClient, steppedWorld } from './service.test-support.ts'
+
+describe('health', () => {
+  it('follows an outage and the recovery without any other traffic', async () => {
+    const { server, kafka } = await startClient()
+    const health = () => kafka.health({ timeoutMs: 20_000 })
+    expect(await health()).toMatchObject({ status: 'up', reason: null, brokers: [{ id: 1, isReachable: true }] })
+    await server.broker(1).kill()
+    expect(await health()).toMatchObject({ status: 'down', brokers: [{ isReachable: false }] })
+    await server.broker(1).start()
+    await eventually(health).toMatchObject({ status: 'up' })
+    await kafka.close()
+    expect(await health()).toMatchObject({ status: 'down', reason: 'this client was closed' })
+  })
+
+  it('says why a cluster has never been reached', async () => {
+    await using kafka = new Kafka({ brokers: ['127.0.0.1:1'], logger: silentLogger })
+    const reason = expect.stringContaining('ECONNREFUSED')
+    await eventually(() => kafka.health({ timeoutMs: 50 })).toMatchObject({ status: 'down', reason })
+  })
+
+  it('is degraded while one of three brokers hangs', async () => {
+    const { server, kafka } = await startClient({}, { brokers: 3 })
+    await eventually(() => kafka.health()).toMatchObject({ status: 'up' })
+    server.faults.delay('Metadata', '1h', { broker: 2, times: Infinity })
+    const reason = expect.stringContaining('broker 2')
+    await eventually(() => kafka.health({ timeoutMs: 200 })).toMatchObject({ status: 'degraded', reason })
+  })
+
+  it.each(['consumer', 'classic'] as const)('reports the life of a consumer (%s protocol)', async (groupProtocol) => {
+    const { server, kafka } = await startClient()
+    const consumer = kafka.consumer({ groupId: 'g', groupProtocol, topics: ['orders'], autoOffsetReset: 'earliest' })
+    expect(consumer.health().state).toBe('idle')
+    const failure = consumer.run(() => Promise.reject(new Error('no database'))).catch(() => {})
+    expect(consumer.health().state).toBe('joining')
+    await eventually(() => consumer.lag()).toMatchObject([{ records: 0, isStale: false }])
+    await server.broker(1).kill()
+    await eventually(() => consumer.lag()).toMatchObject([{ records: 0, isStale: true }])
+    expect(consumer.health().state).toBe('stalled')
+    await server.broker(1).start()
+    await eventually(() => kafka.health()).toMatchObject({ status: 'up', consumers: [{ state: 'running' }] })
+    await kafka.producer().send('orders', { value: 'a' })
+    await failure
+    await eventually(() => kafka.health()).toMatchObject({
+      status: 'down',
+      reason: 'a consumer has failed: no database',
+    })
+    await consumer.close()
+    await eventually(() => kafka.health()).toMatchObject({ status: 'up', consumers: [] })
+  })
+
+  it('keeps the lag of a quiet partition fresh, unless it is paused or the broker hangs', async () => {
+    const { world, skip } = steppedWorld()
+    const { server, kafka } = await startClient({ world }, { topics: [{ name: 'orders', partitions: 2 }] })
+    const consumer = kafka.consumer({ topics: ['orders'], fetchMaxWaitMs: 10 })
+    void consumer.run(() => {})
+    const staleness = () => consumer.lag().map(({ isStale }) => isStale)
+    await eventually(staleness).toEqual([false, false])
+    consumer.pause([{ topic: 'orders', partition: 1 }])
+    skip({ monotonicMs: 6000 })
+    await eventually(staleness).toEqual([false, true])
+    expect(consumer.health().state).toBe('running')
+    const hang = server.faults.delay('Fetch', '1h')
+    await eventually(() => hang.hits).toBe(1)
+    skip({ monotonicMs: 6000 })
+    expect(staleness()).toEqual([true, true])
+    expect(consumer.health().state).toBe('stalled')
+  })
+})
