@@ -5,6 +5,8 @@ import { afterAll, expect, it, vi } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
 import { output, run } from '../commands.test-support.ts'
 
+const CHANGELOG_CONFIGS = { 'cleanup.policy': 'compact', 'message.timestamp.type': 'CreateTime' }
+
 const server = await startKafka({ brokers: 3, topics: [{ name: 'orders', partitions: 6 }] })
 const kafka = new Kafka({ brokers: server.brokers })
 const { groups, topics } = kafka.admin()
@@ -69,7 +71,7 @@ it.each(['classic', 'streams'] as const)(
 
 it('does not guess the owner of a topic without a topology report', async () => {
   const names = ['my-app-a-changelog', 'my-app-changelog', 'my-app-v2-a-changelog']
-  await topics.create(names.map((name) => ({ name, partitions: 1 })))
+  await topics.create(names.map((name) => ({ name, partitions: 1, configs: CHANGELOG_CONFIGS })))
   await expect.poll(() => changelogsOf('my-')).toEqual(names)
   expect(await run('streams', 'reset', 'my', '--yes')).toMatchObject({ code: 3 })
   for (const id of ['my-app', 'my-app-v2'])
@@ -99,11 +101,12 @@ it('does not delete an input or output that is named like a changelog', async ()
   await topics.create([
     { name: sink, partitions: 1 },
     { name: input, partitions: 1, configs: compacted },
-    { name: store, partitions: 1, configs: compacted },
+    { name: store, partitions: 1, configs: CHANGELOG_CONFIGS },
   ])
   await expect.poll(() => changelogsOf('crm-')).toHaveLength(3)
   await kafka.producer().send(input, { key: 'a', value: 'b' })
   await groups.commit('crm', { topic: input, partition: 0, offset: 1 })
+  expect.soft((await run('streams', 'reset', 'crm', '--dry-run')).err).toContain(`${sink} may be an output`)
   await groups.commit('auditor', { topic: sink, partition: 0, offset: 0 })
   expect.soft((await run('streams', 'reset', 'crm', '--dry-run')).err).toContain(`${sink} may belong to auditor`)
   await output('streams', 'reset', 'crm', '--yes', '--keep-topic', sink)

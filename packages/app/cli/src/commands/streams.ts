@@ -104,7 +104,7 @@ function topicsToDelete({ candidates, internal, ambiguous }: ApplicationTopics, 
   const kept = [...keepTopic, ...inputTopic, ...intermediateTopic]
   const undecided = [...ambiguous].filter(([topic]) => !kept.includes(topic) && !internalTopic.includes(topic))
   if (undecided.length > 0) {
-    const doubts = undecided.map(([topic, other]) => `${topic} may belong to ${other}`).join(', ')
+    const doubts = undecided.map(([topic, doubt]) => `${topic} ${doubt}`).join(', ')
     throw new CliError(`${doubts}. Name each of these topics with --internal-topic or --keep-topic`)
   }
   return [...new Set([...internal, ...internalTopic])].filter((topic) => !kept.includes(topic))

@@ -4,7 +4,7 @@
  */
 import { forEachConcurrently } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
-import { type Kafka, KafkaError } from '@ottla/client'
+import { type Kafka, KafkaError, partial } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { reportOf, reportTopic } from '@ottla/console/streams-reports'
 
@@ -17,7 +17,7 @@ export interface ApplicationTopics {
   readonly candidates: readonly string[]
   /** The candidates that belong to it. */
   readonly internal: readonly string[]
-  /** The candidates whose owner is unknown, each with another group that reads it or could have created it. */
+  /** The candidates whose owner is unknown, each with the reason for the doubt, such as `may belong to shop-eu`. */
   readonly ambiguous: ReadonlyMap<string, string>
   /** The existing topics that it reads, including internal ones. */
   readonly sources: readonly string[]
@@ -46,12 +46,25 @@ export async function findApplicationTopics(kafka: Kafka, applicationId: string)
   }
   const otherGroups = (await groups.list()).map(({ groupId }) => groupId).filter((id) => id !== applicationId)
   const others = [...reporters.filter((id) => id !== applicationId), ...otherGroups]
-  const ambiguous = await readersOf(kafka, deletable, otherGroups)
+  const readers = await readersOf(kafka, deletable, otherGroups)
+  const created = await createdByStreams(kafka, deletable)
+  const ambiguous = new Map<string, string>()
   for (const name of deletable) {
-    const other = others.find((id) => couldBeInternal(name, id))
-    if (other !== undefined) ambiguous.set(name, other)
+    const other = others.find((id) => couldBeInternal(name, id)) ?? readers.get(name)
+    if (other !== undefined) ambiguous.set(name, `may belong to ${other}`)
+    else if (!created.has(name)) ambiguous.set(name, 'may be an output')
   }
   return { ...found, internal: deletable.filter((name) => !ambiguous.has(name)), ambiguous }
+}
+
+/** Ottla and Java both override the timestamp type of every internal topic, which other topics rarely do. */
+async function createdByStreams(kafka: Kafka, topics: readonly string[]): Promise<Set<string>> {
+  const resources = topics.map((name) => ({ type: 'topic', name }) as const)
+  const { succeeded } = await partial(kafka.admin().configs.describe(resources))
+  const overriding = succeeded.filter(({ entries }) =>
+    entries.some(({ name, source }) => name === 'message.timestamp.type' && source === 'topic'),
+  )
+  return new Set(overriding.map(({ name }) => name))
 }
 
 /** Maps each topic to one of the groups that have offsets for it. Such a topic may be an output. */
