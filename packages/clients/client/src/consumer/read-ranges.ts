@@ -34,6 +34,13 @@ export interface ReadOptions extends FetchOptions {
   readonly includesNewPartitions?: boolean
   /** Makes an endless range fail if its log is truncated or recreated. A bounded range always does. */
   readonly requiresSameLog?: boolean
+  readonly flowControl?: FlowControl
+}
+
+/** Lets a reader that merges partitions hold back those that are ahead. */
+export interface FlowControl {
+  /** Called after each batch and each finished range. Must leave at least one of the unfinished partitions running. */
+  partitionsToPause(unfinished: readonly TopicPartition[]): readonly TopicPartition[]
 }
 
 /**
@@ -44,13 +51,10 @@ export async function readRanges(
   kafka: Kafka,
   ranges: readonly PartitionRange[],
   each: (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>,
-  { signal, includesNewPartitions = false, requiresSameLog = false, maxBatchRecords, ...options }: ReadOptions = {},
+  readOptions: ReadOptions = {},
 ): Promise<void> {
-  const unfinished = new Map(
-    ranges
-      .filter(({ from, to }) => to === null || from < to)
-      .map((range) => [`${range.topic}/${range.partition}`, range]),
-  )
+  const { signal, includesNewPartitions, requiresSameLog, maxBatchRecords, flowControl, ...options } = readOptions
+  const unfinished = nonEmptyRanges(ranges)
   if (unfinished.size === 0) return
   const guard: SameLogGuard = new SameLogGuard(kafka.engine, () => consumer.stop())
   await using consumer = kafka.consumer({
@@ -70,6 +74,7 @@ export async function readRanges(
   const finish = (key: string): void => {
     unfinished.delete(key)
     if (unfinished.size === 0) consumer.stop()
+    else applyFlowControl(flowControl, consumer, unfinished)
   }
   const scheduleCompletionCheck = (): Timer =>
     clock.schedule(POLL_INTERVAL_MS, () => {
@@ -96,6 +101,7 @@ export async function readRanges(
           const inRange = to === null ? records : records.filter(({ offset }) => offset < to)
           if (inRange.length > 0 && (await each(inRange)) !== null) consumer.stop()
           else if (to !== null && records.at(-1)!.offset >= to - 1) finish(key)
+          else applyFlowControl(flowControl, consumer, unfinished)
         }
         busy = false
       },
@@ -106,6 +112,26 @@ export async function readRanges(
     stopCheckingEnds()
   }
   guard.throwIfTruncated()
+}
+
+function nonEmptyRanges(ranges: readonly PartitionRange[]): Map<string, PartitionRange> {
+  return new Map(
+    ranges
+      .filter(({ from, to }) => to === null || from < to)
+      .map((range) => [`${range.topic}/${range.partition}`, range]),
+  )
+}
+
+function applyFlowControl(
+  flowControl: FlowControl | undefined,
+  consumer: Consumer,
+  unfinished: ReadonlyMap<string, PartitionRange>,
+): void {
+  if (flowControl === undefined) return
+  const all = [...unfinished.values()].filter((range) => consumer.isAssigned(range))
+  const paused = new Set(flowControl.partitionsToPause(all))
+  consumer.pause([...paused])
+  consumer.resume(all.filter((range) => !paused.has(range)))
 }
 
 /**

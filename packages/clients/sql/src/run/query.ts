@@ -202,22 +202,9 @@ export class Query {
     // Load the table sides first, or existing records would find no match.
     for (const at of lookupSources) {
       const ranges = await historyOf(kafka, bounds[at]!, 'beginning')
-      await readRanges(kafka, ranges, (records) => this.#process(records, [at], view, false), readOptions)
+      await this.#readHistory(ranges, [at], view, readOptions)
     }
-    const history = distinct(histories.flat())
-    const merger =
-      this.kind === 'stream' && streamedSources.length === 1 && this.table === null
-        ? null
-        : new TimestampMerger(history)
-    this.#merger = merger
-    if (!this.#isLimitReached)
-      await readRanges(
-        kafka,
-        history,
-        (records) => this.#process(merger?.add(records) ?? records, streamedSources, view, false),
-        readOptions,
-      )
-    if (merger !== null) await this.#process(merger.rest(), streamedSources, view, false)
+    await this.#readHistory(distinct(histories.flat()), streamedSources, view, readOptions)
     if (this.#isLimitReached || signal.aborted) return
     // A batch has no more records, whereas the newest windows of a stream are still open.
     if (this.ends && this.#times !== null)
@@ -243,6 +230,33 @@ export class Query {
       includesNewPartitions: true,
       requiresSameLog,
     })
+  }
+
+  /** Processes existing records, in timestamp order unless each result depends on a single one of them. */
+  async #readHistory(
+    ranges: readonly PartitionRange[],
+    sourceIndexes: readonly number[],
+    view: View,
+    options: ReadOptions,
+  ): Promise<void> {
+    if (this.#isLimitReached) return
+    const { kafka, onProblem } = this.#environment
+    const process = (records: readonly ConsumerRecord[]) => this.#process(records, sourceIndexes, view, false)
+    if (this.kind === 'stream' && this.table === null && sourceIndexes.every((at) => at === 0))
+      return await readRanges(kafka, ranges, process, options)
+    const merger = new TimestampMerger(ranges)
+    this.#merger = merger
+    await readRanges(kafka, ranges, (records) => process(merger.add(records)), {
+      ...options,
+      flowControl: merger,
+      maxBatchRecords: merger.maxBatchRecords,
+    })
+    await process(merger.rest())
+    const { kind, name } = this.#inputs.sources[sourceIndexes[0]!]!
+    if (merger.hasOverflowed && kind === 'table')
+      onProblem(
+        `the partitions of ${name} are too large to merge by timestamp. If a key has changed partition, it may show an older row`,
+      )
   }
 
   /** Processes new records, and advances event time past idle partitions in between. */

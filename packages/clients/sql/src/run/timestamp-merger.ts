@@ -1,7 +1,10 @@
-import type { ConsumerRecord } from '@ottla/client'
+import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
 
-/** Buffer limits. Beyond them, records may be emitted out of order. */
+/** Beyond these limits, only the partitions that the merge is waiting for are read. */
+const PAUSE_RECORDS = 100_000
+const PAUSE_BYTES = 16 * 1024 * 1024
+/** Reached only if one batch of each partition is too much. Records may then be emitted out of order. */
 const MAX_RECORDS = 200_000
 const MAX_BYTES = 64 * 1024 * 1024
 
@@ -24,6 +27,8 @@ export class TimestampMerger {
   #bufferedCount = 0
   /** The size of the buffered keys and values. */
   bytes = 0
+  /** True once a record was emitted before all partitions could be compared. */
+  hasOverflowed = false
 
   constructor(ranges: readonly PartitionRange[]) {
     const nonEmpty = ranges.filter(({ from, to }) => to !== null && from < to)
@@ -38,14 +43,15 @@ export class TimestampMerger {
   /** Buffers one partition's records, and returns those that can now be emitted. */
   add(records: readonly ConsumerRecord[]): ConsumerRecord[] {
     const last = records.at(-1)!
-    const queue = this.#queues.get(`${last.topic}/${last.partition}`)!
+    const queue = this.#queueOf(last)
     queue.records = queue.records.slice(queue.nextIndex).concat(records)
     queue.nextIndex = 0
     queue.isFullyFetched = last.offset >= queue.to - 1
     this.#bufferedCount += records.length
     for (const record of records) this.bytes += bytesOf(record)
     const ready: ConsumerRecord[] = []
-    while (this.#bufferedCount > MAX_RECORDS || this.bytes > MAX_BYTES || this.#allPartitionsReady()) {
+    while (this.#isOverfull || this.#allPartitionsReady()) {
+      if (this.#isOverfull && !this.#allPartitionsReady()) this.hasOverflowed = true
       const next = this.#takeOldest()
       if (next === null) break
       ready.push(next)
@@ -53,11 +59,33 @@ export class TimestampMerger {
     return ready
   }
 
+  /** A batch size with which every partition can be buffered. */
+  get maxBatchRecords(): number {
+    return Math.ceil((MAX_RECORDS - PAUSE_RECORDS) / (this.#queues.size + 1))
+  }
+
+  /** For `ReadOptions.flowControl`. */
+  partitionsToPause(unfinished: readonly TopicPartition[]): TopicPartition[] {
+    // A range that ends in a transaction marker has no last record.
+    for (const queue of this.#queues.values()) queue.isFullyFetched = true
+    for (const partition of unfinished) this.#queueOf(partition).isFullyFetched = false
+    if ((this.#bufferedCount < PAUSE_RECORDS && this.bytes < PAUSE_BYTES) || this.#allPartitionsReady()) return []
+    return unfinished.filter((partition) => this.#queueOf(partition).records.length > 0)
+  }
+
   /** Drains the buffer. */
   rest(): ConsumerRecord[] {
     const ready: ConsumerRecord[] = []
     for (let next = this.#takeOldest(); next !== null; next = this.#takeOldest()) ready.push(next)
     return ready
+  }
+
+  get #isOverfull(): boolean {
+    return this.#bufferedCount > MAX_RECORDS || this.bytes > MAX_BYTES
+  }
+
+  #queueOf({ topic, partition }: TopicPartition): Queue {
+    return this.#queues.get(`${topic}/${partition}`)!
   }
 
   #allPartitionsReady(): boolean {
