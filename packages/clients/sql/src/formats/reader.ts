@@ -44,8 +44,9 @@ function completeRow(source: Source, record: RawRecord, value: Value, reader: Re
   return after(readKey(source, record, reader), (key): Awaitable<Row> => {
     const { partition, offset } = record
     const time = source.timestamp === null || value === null ? record.timestamp : readTimestamp(source, key, value)
-    const plain = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
-    const row = windowSuffixBytes(source) === 0 ? plain : { ...plain, window: readWindow(record.key!, source) }
+    let row: Row = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
+    if (source.kind === 'table' && source.timestamp !== null) row = { ...row, recordTime: record.timestamp }
+    if (windowSuffixBytes(source) > 0) row = { ...row, window: readWindow(record.key!, source) }
     if (!reader.needsHeadersOrSize) return row
     return reader.maskedHeaders(record).then((headers) => ({ ...row, ...headersAndSize(headers, record.value) }))
   })

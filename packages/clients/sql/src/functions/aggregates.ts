@@ -9,6 +9,7 @@ import type { Numeric } from './define.ts'
 import type { DistinctSets } from './distinct-sets.ts'
 import { listAggregates } from './lists.ts'
 import { divide, isExact, isNumber, negative, simplify } from './numbers.ts'
+import { reversibleMoments } from './reversible-moments.ts'
 import { reversibleAverage, reversibleSum } from './reversible-sum.ts'
 
 /** Combines the values of a group. Its state is a value, so that it can be stored. */
@@ -28,8 +29,14 @@ export interface Aggregate {
   readonly result: (state: Value) => Value
 }
 
-/** Receives the input type and any constant arguments. `isReversible` asks for exact retractions. Throws SqlError. */
-export type AggregateFactory = (type: SqlType, options: readonly Value[], isReversible?: boolean) => Aggregate
+/** Receives the input type and any constant arguments. Throws SqlError. */
+export type AggregateFactory = (type: SqlType, options: readonly Value[], reversible?: Reversibility) => Aggregate
+
+/** The aggregates that must retract exactly, which changes their stored state. */
+export interface Reversibility {
+  readonly sums: boolean
+  readonly moments: boolean
+}
 
 /** The exact sum of integers and decimals, the floating-point sum with its compensation term, and the count. */
 type Sum = readonly [exact: Numeric, float: number | null, compensation: number, count: number]
@@ -64,6 +71,23 @@ function mergeMoments([count, mean, squares]: Moments, other: Moments): Moments 
   return [all, mean + (distance * other[0]) / all, squares + other[2] + (distance ** 2 * count * other[0]) / all]
 }
 
+const sampleDeviation: AggregateFactory = (_type, _options, reversible) => {
+  const deviation = (count: number, squares: number): number =>
+    count < 2 ? 0 : Math.sqrt(Math.max(0, squares) / (count - 1))
+  if (reversible?.moments) return reversibleMoments((value) => [Number(requireNumber(value)), 0], deviation)
+  return {
+    type: DOUBLE,
+    initial: (): Moments => [0, 0, 0],
+    add: (state, value) => mergeMoments(state as Moments, [1, Number(requireNumber(value)), 0]),
+    remove: (state, value) => mergeMoments(state as Moments, [-1, Number(requireNumber(value)), 0]),
+    merge: (state, other) => mergeMoments(state as Moments, other as Moments),
+    result: (state) => {
+      const [count, , squares] = state as Moments
+      return deviation(count, squares)
+    },
+  }
+}
+
 const unchanged = (state: Value): Value => state
 const pick =
   (choose: (state: Value, value: Value) => Value): AggregateFactory =>
@@ -95,19 +119,19 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   }),
   count_distinct: countDistinct,
   'count distinct': countDistinct,
-  sum: (type, _options, isReversible) =>
-    isReversible && type.kind === 'DOUBLE'
+  sum: (type, _options, reversible) =>
+    reversible?.sums && type.kind === 'DOUBLE'
       ? { ...reversibleSum, type }
       : {
           ...sumAggregate(type),
           type: isNumeric(type) ? type : NUMBER,
           result: (state) => total(state as Sum),
         },
-  sum_list: (type, _options, isReversible) => {
+  sum_list: (type, _options, reversible) => {
     const item = itemOf(type)
     if (type.kind !== 'ANY' && (type.kind !== 'ARRAY' || !(item.kind === 'ANY' || isNumeric(item))))
       throw new SqlError('sum_list needs an array of numbers')
-    const sum = singleArgAggregates['sum']!(item, [], isReversible)
+    const sum = singleArgAggregates['sum']!(item, [], reversible)
     const forEachItem =
       (change: Aggregate['merge']) =>
       (state: Value, items: Value): Value => {
@@ -117,24 +141,14 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
     return { ...sum, add: forEachItem(sum.add), remove: forEachItem(sum.remove!) }
   },
   correlation,
-  avg: (type, _options, isReversible) => {
-    if (isReversible && type.kind === 'DOUBLE') return { ...reversibleSum, type, result: reversibleAverage }
+  avg: (type, _options, reversible) => {
+    if (reversible?.sums && type.kind === 'DOUBLE') return { ...reversibleSum, type, result: reversibleAverage }
     const isDouble = type.kind === 'DOUBLE' || digitsOf(type) !== null
     const result = (state: Sum): Value =>
       state[3] === 0 ? 0 : isDouble ? Number(total(state)) / state[3] : average(state)
     return { ...sumAggregate(type), type: isDouble ? DOUBLE : NUMBER, result: (state) => result(state as Sum) }
   },
-  stddev_sample: () => ({
-    type: DOUBLE,
-    initial: (): Moments => [0, 0, 0],
-    add: (state, value) => mergeMoments(state as Moments, [1, Number(requireNumber(value)), 0]),
-    remove: (state, value) => mergeMoments(state as Moments, [-1, Number(requireNumber(value)), 0]),
-    merge: (state, other) => mergeMoments(state as Moments, other as Moments),
-    result: (state) => {
-      const [count, , squares] = state as Moments
-      return count < 2 ? 0 : Math.sqrt(Math.max(0, squares) / (count - 1))
-    },
-  }),
+  stddev_sample: sampleDeviation,
   min: pick((state, value) => (order(value, state) < 0 ? value : state)),
   max: pick((state, value) => (order(value, state) > 0 ? value : state)),
   first: pick(unchanged),

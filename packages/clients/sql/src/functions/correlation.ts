@@ -1,6 +1,7 @@
 import type { Value } from '../language/syntax.ts'
 import { DOUBLE } from '../types/type.ts'
 import type { AggregateFactory } from './aggregates.ts'
+import { reversibleMoments } from './reversible-moments.ts'
 
 /** The count, the means, and the sums of products of deviations. Raw sums would lose precision for large values. */
 type Comoments = readonly [count: number, meanX: number, meanY: number, xx: number, yy: number, xy: number]
@@ -28,19 +29,26 @@ function update(state: Value, pair: Value, count: 1 | -1): Comoments {
   return merge(state as Comoments, [count, x, y, 0, 0, 0])
 }
 
+function coefficient(count: number, xx: number, yy: number, xy: number): number {
+  if (count < 2 || xx <= 0 || yy <= 0) return Number.NaN
+  // One root is more precise than two, unless the product overflows or underflows.
+  const product = xx * yy
+  const scale = product > 1e-300 && product < Infinity ? Math.sqrt(product) : Math.sqrt(xx) * Math.sqrt(yy)
+  return Math.max(-1, Math.min(1, xy / scale))
+}
+
 /** Pearson's coefficient of `[x, y]` pairs. NaN if it is undefined. */
-export const correlation: AggregateFactory = () => ({
-  type: DOUBLE,
-  initial: () => EMPTY,
-  add: (state, pair) => update(state, pair, 1),
-  remove: (state, pair) => update(state, pair, -1),
-  merge: (state, other) => merge(state as Comoments, other as Comoments),
-  result: (state) => {
-    const [count, , , xx, yy, xy] = state as Comoments
-    if (count < 2 || xx <= 0 || yy <= 0) return Number.NaN
-    // One root is more precise than two, unless the product overflows or underflows.
-    const product = xx * yy
-    const scale = product > 1e-300 && product < Infinity ? Math.sqrt(product) : Math.sqrt(xx) * Math.sqrt(yy)
-    return Math.max(-1, Math.min(1, xy / scale))
-  },
-})
+export const correlation: AggregateFactory = (_type, _options, reversible) => {
+  if (reversible?.moments) return reversibleMoments((pair) => pair as readonly [number, number], coefficient)
+  return {
+    type: DOUBLE,
+    initial: () => EMPTY,
+    add: (state, pair) => update(state, pair, 1),
+    remove: (state, pair) => update(state, pair, -1),
+    merge: (state, other) => merge(state as Comoments, other as Comoments),
+    result: (state) => {
+      const [count, , , xx, yy, xy] = state as Comoments
+      return coefficient(count, xx, yy, xy)
+    },
+  }
+}

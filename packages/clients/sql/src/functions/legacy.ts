@@ -17,8 +17,9 @@ import { asText } from './text.ts'
 /**
  * The dialect of new queries. Dialect 3 has the functions of dialect 2, but stores and partitions its state
  * differently. Dialect 4 no longer shares one state between similar aggregates, and sums a table's doubles exactly.
+ * Dialect 5 follows a table's keys across partitions, and retracts from deviations and correlations exactly.
  */
-export const DIALECT = 4
+export const DIALECT = 5
 
 /** The functions that differ in dialect 1, which also has no overloads. */
 export const legacyFunctions: Functions = {

@@ -23,6 +23,8 @@ export interface Context {
   readonly firstVersionTime?: ((at: number) => number | Promise<number>) | undefined
   readonly onAggregate?: ((call: Expression) => void) | undefined
   readonly dialect: number
+  /** See moved-keys.ts. A transient query merges its partitions by timestamp instead. */
+  readonly tracksMovedKeys: boolean
   /** Set if state with the key of the only source can stay in that source's partitions. */
   readonly sourcePartitioner?: KeyPartitioner | undefined
   readonly builder: StreamsBuilder

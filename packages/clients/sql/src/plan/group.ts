@@ -131,11 +131,9 @@ export class Grouping {
     const typed: CompiledExpression<Rows> =
       arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compileExpression(arg, this.#context.resolver)
     if (NUMERIC_AGGREGATES.includes(name)) checkKind('number', typed, arg!, name)
-    const aggregate = factory(
-      typed.type,
-      options,
-      this.#inputKind === 'table' && this.#context.dialect >= 4 && typed.isSampled !== true,
-    )
+    const { dialect } = this.#context
+    const reversible = { sums: dialect >= 4 && typed.isSampled !== true, moments: dialect >= 5 }
+    const aggregate = factory(typed.type, options, this.#inputKind === 'table' ? reversible : undefined)
     if (this.#inputKind === 'table' && aggregate.remove === undefined) {
       const advice =
         'Over a table, there are count, sum, sum_list, avg, stddev_sample, correlation, attr, collect_list and histogram'

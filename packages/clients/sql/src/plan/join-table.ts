@@ -4,6 +4,7 @@ import { type KStream, type KTable, keyValueStore, type Processor } from '@ottla
 import { SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import type { Context } from './context.ts'
+import { isNewer, originOf, type Substitution, type Update, withoutSuperseded } from './moved-keys.ts'
 import type { Row } from './row.ts'
 
 type KeyOf = (row: Row) => string
@@ -30,11 +31,35 @@ export function lookupTable(
   keyOf: KeyOf,
   name: string,
   isSecondaryKey: boolean,
-  { firstVersionTime, dialect }: Context,
+  context: Context,
 ): KTable<string, Row> {
+  const { firstVersionTime, dialect, tracksMovedKeys, onProblem } = context
   const isVersioned = firstVersionTime !== undefined
-  if (!isSecondaryKey) return newestRows(rows, keyOf, name, isVersioned)
-  return isVersioned && dialect >= 3 ? indexedRows(rows, keyOf, name) : currentRows(rows, keyOf, name, isVersioned)
+  if (!isSecondaryKey) return newestRows(rows, keyOf, name, context, isVersioned)
+  if (!tracksMovedKeys) {
+    const changes = changesByJoinKey(rows, keyOf, name)
+    return isVersioned && dialect >= 3 ? indexedRows(changes, name) : currentRows(changes, name, isVersioned)
+  }
+  const byId = rows
+    .selectKey((_key, row) => row.id ?? `→${row.partition}`, { name: `${name}-id` })
+    .repartition({ name: `${name}-id`, key: string() })
+  if (isVersioned) return indexedRows(versionsByJoinKey(byId, keyOf, name), name)
+  const describe = (row: Row): Update => (row.id === null ? { origin: null, isDeletion: false } : updateOf(row))
+  return currentRows(changesByJoinKey(withoutSuperseded(byId, describe, name, onProblem), keyOf, name), name)
+}
+
+function updateOf(row: Row): Update {
+  return { origin: originOf(row), isDeletion: row.value === null }
+}
+
+/** A superseded update still belongs in the history, but must not change the current row. */
+const asOlderVersion: Substitution<Row> = (row, deletedAt) => {
+  // The time of a tombstone cannot be compared with a timestamp column.
+  if (row.value === null) return row.recordTime === undefined ? [{ value: row }] : []
+  // Storing the row revokes the newer deletion, which therefore has to be repeated.
+  return deletedAt === null
+    ? [{ value: row }]
+    : [{ value: row }, { value: { ...row, value: null }, timestamp: deletedAt }]
 }
 
 /** A tombstone has no columns, so it deletes a row only if the join is on the key. */
@@ -42,11 +67,19 @@ export function newestRows(
   rows: KStream<string, Row>,
   keyOf: KeyOf,
   name: string,
+  { tracksMovedKeys, onProblem }: Context,
   isVersioned = false,
 ): KTable<string, Row> {
-  return rows
-    .map((_key, row): [string, Row] => [keyOf(row), (row.value === null ? null : row) as Row], { name: `${name}-key` })
-    .toTable({ name: `${name}-table`, ...storeOptions(name, isVersioned) })
+  const options = { name: `${name}-table`, ...storeOptions(name, isVersioned) }
+  const orTombstone = (row: Row): Row => (row.value === null ? null : row) as Row
+  if (!tracksMovedKeys)
+    return rows
+      .map((_key, row): [string, Row] => [keyOf(row), orTombstone(row)], { name: `${name}-key` })
+      .toTable(options)
+  const byKey = rows.selectKey((_key, row) => keyOf(row), { name: `${name}-key` }).repartition({ name: options.name })
+  return withoutSuperseded(byKey, updateOf, name, onProblem, isVersioned ? asOlderVersion : undefined)
+    .mapValues(orTombstone, { name: `${name}-row` })
+    .toTable(options)
 }
 
 /** A row added to those with a given join key, or null if it was removed. */
@@ -76,8 +109,60 @@ function changesByJoinKey(rows: KStream<string, Row>, keyOf: KeyOf, name: string
   })
 }
 
+/** The updates of a primary key in one partition: their time range, and the join key of the last one. */
+interface PartitionHistory {
+  readonly partition: number
+  readonly firstTime: number
+  readonly lastTime: number
+  readonly key: string | null
+}
+
+/**
+ * Like `changesByJoinKey`, but for a history, which needs the older updates of a moved key too. Each partition
+ * contributes a row of its own, which ends when another partition takes over.
+ */
+function versionsByJoinKey(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KStream<string, Change> {
+  const store = keyValueStore(`${name}-keys`, { key: string(), value: typedJson as Serde<PartitionHistory[]> })
+  const changes: Processor<string, Row, string, Change> = (context) => {
+    const histories = context.getStateStore(store)
+    return ({ value: row }) => {
+      const { id, partition, time } = row
+      const key = row.value === null ? null : keyOf(row)
+      const end = (history: PartitionHistory, timestamp: number): void => {
+        if (history.key !== null)
+          context.forward({ key: history.key, value: [`${history.partition}/${id}`, null], timestamp })
+      }
+      if (key !== null) context.forward({ key, value: [`${partition}/${id}`, row] })
+      if (id === null) return
+      const all = histories.get(id) ?? []
+      const before = all.find((history) => history.partition === partition)
+      const others = all.filter((history) => history !== before)
+      const after = { partition, firstTime: before?.firstTime ?? time, lastTime: time, key }
+      if (before !== undefined && before.key !== key) end(before, time)
+      for (const other of others) {
+        const supersededAt = takeoverTime(after, other)
+        if (supersededAt !== null) end(after, supersededAt)
+        else if (before === undefined || takeoverTime(other, before) === null) end(other, time)
+      }
+      histories.put(id, [...others, after])
+    }
+  }
+  return rows.process(changes, {
+    name: `${name}-changes`,
+    stores: [store],
+    key: string(),
+    value: typedJson as Serde<Change>,
+  })
+}
+
+/** The earliest known update of `successor` that follows all of `history`, or null. */
+function takeoverTime(history: PartitionHistory, successor: PartitionHistory): number | null {
+  const follows = (time: number): boolean => isNewer([time, successor.partition], [history.lastTime, history.partition])
+  return [successor.firstTime, successor.lastTime].find(follows) ?? null
+}
+
 /** For a temporal join on a column other than the primary key. */
-function indexedRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+function indexedRows(changes: KStream<string, Change>, name: string): KTable<string, Row> {
   // JSON contains no line break.
   const separator = '\n'
   const index = {
@@ -92,25 +177,25 @@ function indexedRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KT
   }
   // Rows without a primary key share one history, because none of them is ever removed.
   const toEntry = (key: string, [id, row]: Change): [string, Row] => [
-    key + separator + JSON.stringify(row === null ? id : row.id),
+    key + separator + JSON.stringify(row?.id === null ? null : id),
     row as Row,
   ]
   const partitioner = (key: string, _row: Row, count: number): number =>
     partitionOfKey(Buffer.from(key.slice(0, key.lastIndexOf(separator))), count)
-  return changesByJoinKey(rows, keyOf, name)
+  return changes
     .map(toEntry, { name: `${name}-entry` })
     .repartition({ name: `${name}-key`, partitioner })
     .toTable({ name: `${name}-table`, store: `${name}-table`, ...VERSIONED, index })
 }
 
 /** For a join with the current rows on a column other than the primary key. Versioned only before dialect 3. */
-function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string, isVersioned = false): KTable<string, Row> {
+function currentRows(changes: KStream<string, Change>, name: string, isVersioned = false): KTable<string, Row> {
   const applyChange = (_key: string, change: Change, all: readonly Change[]): Change[] => {
     // A keyless row is never removed, so older rows can be discarded.
     const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
     return change[1] === null ? others : [...others, change]
   }
-  return changesByJoinKey(rows, keyOf, name)
+  return changes
     .groupByKey({ name: `${name}-key` })
     .aggregate((): Change[] => [], applyChange, storeOptions(name, isVersioned))
     .mapValues((all) => (all.at(-1)?.[1] ?? null) as Row, { name: `${name}-newest` })

@@ -1,10 +1,6 @@
 import { expect, it } from 'vitest'
 import { ask as askTopics } from '../ask.test-support.ts'
-import { undeclaredSource } from '../catalog/source.ts'
-import { parse } from '../language/statements.ts'
-import type { InsertSelect, Value } from '../language/syntax.ts'
-import { localRows } from '../run/local-topology.ts'
-import { planQuery } from './query.ts'
+import type { Value } from '../language/syntax.ts'
 import type { JsonObject } from './row.ts'
 
 /** The key of each record is its number. */
@@ -73,24 +69,4 @@ it.each([
   ],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(ask(query)).rejects.toThrow(message)
-})
-
-it('repartitions each side of `join table` once, so that neither arrives a commit later', () => {
-  const { select } = parse('select * from orders o join table customers c on o.customer = c.id') as InsertSelect
-  const sources = [undeclaredSource('orders', []), undeclaredSource('customers', [])]
-  const { builder } = planQuery(select, {
-    sources,
-    read: localRows,
-    now: () => 0,
-    onProblem: (problem: string) => expect.fail(problem),
-    lifetime: 'persistent',
-  })
-  expect(
-    new Set(
-      builder
-        .build()
-        .describe()
-        .match(/[\w-]+-repartition(?![\w-])/g),
-    ).size,
-  ).toBe(2)
 })

@@ -35,10 +35,11 @@ export function keysOf(at: number, scope: Scope): KeyPart[] {
 }
 
 /** Reads the `from` source. `by` selects whether table rows are keyed by raw key bytes or decoded key values. */
-export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'): Relation {
+export function firstRelation(context: Context, by: 'bytes' | 'values'): Relation {
+  const { scope, read } = context
   if (scope.sources[0]!.kind === 'stream') return { stream: read(0).mapValues((row): Rows => [row], { name: 'rows' }) }
   const key = (row: Row): string => (row.id === null || by === 'bytes' ? row.id! : keyOf(row.key))
-  return { table: newestRows(read(0), key, 'from').mapValues((row): Rows => [row], { name: 'rows' }) }
+  return { table: newestRows(read(0), key, 'from', context).mapValues((row): Rows => [row], { name: 'rows' }) }
 }
 
 /** Joins the source at index `at` to the relation. */
@@ -63,7 +64,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
     if (source.kind !== 'table') refuse('a table cannot be joined with a stream. Put the stream after "from"')
     if (!isOnKey) refuse(`two tables are joined on the primary key of the second one: ${rightKeys[0]!.name}`)
     const left = relation.table
-    const right = newestRows(read(at), rightKey, name)
+    const right = newestRows(read(at), rightKey, name, context)
     if (key.isUnchanged) {
       const table =
         join.type === 'right'

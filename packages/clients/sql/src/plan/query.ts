@@ -23,6 +23,7 @@ import { planExplode } from './explode.ts'
 import { hasAggregate } from './group.ts'
 import { type PlanOutput, planAggregation } from './grouped-query.ts'
 import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation, resolverWithKeys } from './join.ts'
+import { originOf, type Update, withoutSuperseded } from './moved-keys.ts'
 import { repartition, sourcePartitioner } from './partitioning.ts'
 import { allColumns, implicitName, projection } from './projection.ts'
 import type { Result, Row, Rows } from './row.ts'
@@ -93,6 +94,7 @@ function contextFor(select: Select, options: PlanOptions): Context {
   const isBatch = lifetime === 'ends' && select.emit === null
   return {
     dialect,
+    tracksMovedKeys: lifetime === 'persistent' && dialect >= 5,
     sourcePartitioner:
       lifetime === 'persistent' && dialect >= 3 && sources.length === 1 ? sourcePartitioner(sources[0]!) : undefined,
     builder,
@@ -190,10 +192,26 @@ function planStateless(select: Select, keys: readonly KeyPart[], context: Contex
     if (!keepsKey || (isStored && context.scope.isTyped)) return toKeyValue(result)
     return [isStored ? keyText(Buffer.from(result.id ?? '', 'latin1')) : (result.id ?? ''), result]
   }
-  const results = context.read(0).flatMap((_key, row) => resultsFor(row).map(keyFor), { name: 'select' })
-  if (!isStored) return { ...columns, results, stored: null }
-  const partitioner = context.sourcePartitioner
-  return { ...columns, ...materialize(repartition(results, 'rows', partitioner)), partitioner }
+  const project = (row: Row): [string, Result][] => resultsFor(row).map(keyFor)
+  if (isStored)
+    return { ...columns, ...materialize(partitionedChanges(project, context)), partitioner: context.sourcePartitioner }
+  return { ...columns, results: context.read(0).flatMap((_key, row) => project(row), { name: 'select' }), stored: null }
+}
+
+/** Projects the rows of a table, and brings all changes of a key to one task. */
+function partitionedChanges(project: (row: Row) => [string, Result][], context: Context): KStream<string, Result> {
+  const partitioned = <V>(select: (row: Row) => [string, V][]): KStream<string, V> =>
+    repartition(
+      context.read(0).flatMap((_key, row) => select(row), { name: 'select' }),
+      'rows',
+      context.sourcePartitioner,
+    )
+  if (!context.tracksMovedKeys) return partitioned(project)
+  const updates = partitioned<Update & { result: Result }>((row) =>
+    project(row).map(([key, result]) => [key, { result, origin: originOf(row), isDeletion: row.value === null }]),
+  )
+  const current = withoutSuperseded(updates, (update) => update, 'rows', context.onProblem)
+  return current.mapValues(({ result }) => result, { name: 'result' })
 }
 
 function toKeyValue(result: Result): [string, Result] {

@@ -18,7 +18,8 @@ it.each(['1e20', '1.7e308', '5e-324', '"NaN"', '"-Infinity"'])(
     )
     const rows =
       await script.run(`create table accounts (id string primary key, g int, x double) with (kafka_topic = 'accounts', value_format = 'json');
-    select sum(x) as total, avg(x) as mean, sum_list(array[x, x]) as twice from accounts group by g`)
-    expect(rows).toEqual([{ TOTAL: 6, MEAN: 2, TWICE: 12 }])
+    select sum(x) as total, avg(x) as mean, sum_list(array[x, x]) as twice,
+    stddev_sample(x) as deviation, correlation(x, -x) as r from accounts group by g`)
+    expect(rows).toEqual([{ TOTAL: 6, MEAN: 2, TWICE: 12, DEVIATION: Math.sqrt(7), R: -1 }])
   },
 )

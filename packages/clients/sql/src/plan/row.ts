@@ -16,6 +16,8 @@ export interface Row {
   readonly value: Value
   /** In ms since 1970. */
   readonly time: number
+  /** The timestamp of a table's Kafka record, if the table has a timestamp column. */
+  readonly recordTime?: number
   readonly partition: number
   readonly offset: number
   readonly window?: Window
@@ -23,6 +25,8 @@ export interface Row {
   readonly headers?: JsonObject
   readonly size?: number
 }
+
+export type RecordOrigin = readonly [timestamp: number, partition: number]
 
 /** A joined tuple, with one row per source. */
 export type Rows = readonly (Row | null)[]

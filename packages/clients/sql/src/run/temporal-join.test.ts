@@ -120,3 +120,26 @@ it('lets the idle stream of a push query resume before table versions expire', a
   await running
   expect(rows).toEqual([{ ITEM: 'a', PRICE: 1 }])
 }, 30_000)
+
+it.each(['temporal', 'current'])(
+  'waits in a %s join for a table that is repartitioned more often than the stream',
+  { timeout: 60_000 },
+  async (mode) => {
+    const { script, order, setPrice, billed } = await setUp()
+    await script.run(`set 'ottla.table.join' = '${mode}';
+      create stream billed as select item, price from orders left join prices on item = cast(price as string)`)
+    for (const price of [1, 2, 3]) {
+      await setPrice('a', price, price * 1000)
+      await order(`${price}`, price * 1000)
+      await script.caughtUp()
+    }
+    expect(await billed()).toEqual(['{"PRICE":1}', '{"PRICE":2}', '{"PRICE":3}'])
+  },
+)
+
+it('fails if a lookup would visit too many rows', { timeout: 60_000 }, async () => {
+  const { script, order, setPrice } = await setUp()
+  await Promise.all(Array.from({ length: 10_001 }, (_, id) => setPrice(`${id}`, 1, 1000)))
+  await order('1', 2000)
+  await expect(script.run(JOIN.replace('= id', '= cast(price as string)'))).rejects.toThrow('more than 10000 rows')
+})
