@@ -10,6 +10,7 @@ import {
   RecordCursor,
   readRecords,
 } from '@ottla/protocol'
+import { requireSync } from '../callbacks.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
@@ -77,7 +78,7 @@ export async function groupLag(
       })
     }
   }
-  const sorted = [...rows.values()].filter(only).sort(comparePartitions)
+  const sorted = [...rows.values()].filter((row) => requireSync('only', only(row))).sort(comparePartitions)
   const [starts, ends] = await Promise.all([
     partial(offsets.list(sorted, 'start', options)),
     partial(offsets.list(sorted, 'end', { ...options, isolation: 'committed' })),

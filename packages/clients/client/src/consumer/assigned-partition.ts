@@ -241,16 +241,12 @@ export class AssignedPartition {
   }
 
   #read(limit: number): ConsumerRecord[] {
-    if (this.#requeued.length > 0) {
-      const returned = this.#requeued
-      this.#requeued = []
-      return returned
-    }
+    if (this.#requeued.length > 0) return this.#requeued.splice(0, limit)
     const records: ConsumerRecord[] = []
     while (records.length < limit && this.#chunks.length > 0) {
       if (!this.#isChunkOpen) this.#reader.start(this.#chunks[0]!)
       this.#isChunkOpen = this.#reader.read(records, limit)
-      if (this.#reader.exceedsLimit && this.#onOversizedBatch !== null) this.#skipBatch(this.#onOversizedBatch)
+      if (this.#reader.exceedsLimit && this.#onOversizedBatch !== null) this.#skipBatch(this.#onOversizedBatch, records)
       if (this.#reader.error !== null) return this.#handleCorruption(records, this.#reader.error)
       if (!this.#isChunkOpen) this.#bufferedBytes -= this.#chunks.shift()!.bytes.length
       if (this.#reader.isListFull) break
@@ -258,9 +254,15 @@ export class AssignedPartition {
     return records
   }
 
-  #skipBatch(report: OnOversizedBatch): void {
+  #skipBatch(report: OnOversizedBatch, precedingRecords: ConsumerRecord[]): void {
     const { position: offset, batchEnd: nextOffset, error } = this.#reader
-    report({ topic: this.topic, partition: this.partition, offset, nextOffset, reason: error! })
+    try {
+      report({ topic: this.topic, partition: this.partition, offset, nextOffset, reason: error! })
+    } catch (thrown) {
+      // The reader has already passed these records, so the next run would skip them.
+      this.#requeued = precedingRecords
+      throw thrown
+    }
     this.#reader.skipBatch()
     this.#isChunkOpen = true
   }

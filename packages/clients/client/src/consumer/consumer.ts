@@ -1,4 +1,5 @@
 import type { LogPosition } from '@ottla/base'
+import { onRejection } from '../callbacks.ts'
 import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -66,7 +67,12 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     this.#onClosed = onClosed
     this.#engine = engine
     const retry = retryPolicyOf(engine, options)
-    this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${nextConsumerId++}`)
+    const { onOversizedBatch = null } = options
+    this.#settings = {
+      ...fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${nextConsumerId++}`),
+      onOversizedBatch:
+        onOversizedBatch && ((batch) => onRejection(onOversizedBatch(batch), (error) => this.#fetcher.fail(error))),
+    }
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
     const spans = new Spans(engine, options.groupId, options.isTraced)
     this.#feed = new Feed<R>(engine, this.#fetcher, this.#typedTopics, retry, spans)
@@ -154,7 +160,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       if (offset === undefined && this.#group !== null) resumed.push({ topic: nameOf(topic), partition })
       else this.#addPartition(nameOf(topic), partition, offset ?? 'reset')
     }
-    if (resumed.length > 0) this.#group!.read(resumed).catch((error: unknown) => this.#fetcher.fail(error as Error))
+    if (resumed.length > 0) this.#group!.read(resumed).catch((error: unknown) => this.#fetcher.fail(error))
     this.#group?.startAutoCommit()
     this.#fetcher.wake()
   }

@@ -1,5 +1,6 @@
 import { type EncryptionObserver, type RegistryConnection, readFailureCause } from '@ottla/base'
-import { KafkaError } from '../errors.ts'
+import { isThenable } from '../callbacks.ts'
+import { KafkaError, toError } from '../errors.ts'
 import type { Serde, Topic } from '../topic.ts'
 import type { ConsumerRecord } from './record.ts'
 
@@ -44,11 +45,15 @@ export function deserialize(
           headers: record.headers,
           encryption,
         })
-        if (result instanceof Promise) {
+        if (isThenable(result)) {
           const store = (value: unknown): void => {
             decoded[part] = value
           }
-          pending.push(result.then(store, (cause: unknown) => truncateAt(i, deserializationError(part, record, cause))))
+          pending.push(
+            Promise.resolve(result).then(store, (cause: unknown) =>
+              truncateAt(i, deserializationError(part, record, cause)),
+            ),
+          )
         } else decoded[part] = result
       } catch (cause) {
         truncateAt(i, deserializationError(part, record, cause))
@@ -64,7 +69,7 @@ function deserializationError(
   { topic, partition, offset }: ConsumerRecord,
   cause: unknown,
 ): KafkaError {
-  const reason = cause instanceof Error ? cause.message : String(cause)
+  const reason = toError(cause).message
   if (readFailureCause(cause) === 'setup')
     return new KafkaError('INVALID_ARGUMENT', reason, { topic, partition, cause })
   const message =

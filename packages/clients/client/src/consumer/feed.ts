@@ -212,12 +212,16 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       return
     }
     const { version } = partition
-    const [unreadable, ...others] = partition.read(1)
+    const [unreadable] = partition.read(1)
     const span = this.spans.process(this.retry.original(unreadable!))
     span?.fail(error)
-    await this.retry.routeFailure(unreadable!, error, false, span)
+    try {
+      await this.retry.routeFailure(unreadable!, error, false, span)
+    } catch (failure) {
+      if (partition.version === version) partition.requeue([unreadable!])
+      throw failure
+    }
     if (partition.version !== version) return
-    partition.requeue(others)
     partition.resolve(unreadable!.offset + 1, unreadable!.leaderEpoch, unreadable!.timestamp)
   }
 

@@ -7,9 +7,10 @@ import {
   type FetchResponsePartitionData,
   toSingleBuffer,
 } from '@ottla/protocol'
+import { notify } from '../callbacks.ts'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
-import { brokerError, KafkaError } from '../errors.ts'
+import { brokerError, KafkaError, toError } from '../errors.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { BufferAccount } from './buffer-account.ts'
 import { FetchSession, type FetchTarget } from './fetch-session.ts'
@@ -358,7 +359,7 @@ export class Fetcher {
 
   #handleFetchError(error: unknown, session: FetchSession): void {
     if (!(error instanceof KafkaError) || !error.retriable) {
-      this.fail(error as Error)
+      this.fail(error)
       return
     }
     for (const partition of session.requested) {
@@ -369,8 +370,8 @@ export class Fetcher {
   }
 
   /** Stops the consumer with an error. The next call for records throws it. */
-  fail(error: Error): void {
-    this.#error ??= error
+  fail(error: unknown): void {
+    this.#error ??= toError(error)
     this.#onChange()
   }
 
@@ -453,11 +454,10 @@ export class Fetcher {
   }
 
   #reportReset(reset: PositionReset): void {
-    try {
-      this.#settings.onPositionReset?.(reset)
-    } catch (error) {
-      this.fail(error as Error)
-    }
+    notify(
+      () => this.#settings.onPositionReset?.(reset),
+      (error) => this.fail(error),
+    )
   }
 
   #handlePartitionError(partition: AssignedPartition, data: FetchResponsePartitionData, response: FetchResponse): void {
@@ -500,7 +500,7 @@ export class Fetcher {
     try {
       await resolveOffsets(this.#engine, partitions, this.#settings)
     } catch (error) {
-      if (!this.#closed) this.fail(error as Error)
+      if (!this.#closed) this.fail(error)
     } finally {
       this.#isResolvingOffsets = false
       this.#markDirty(partitions)

@@ -1,4 +1,6 @@
 import type { ResponseBudget } from '@ottla/net'
+import { requireSync } from '../callbacks.ts'
+import { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import type { GroupOptions } from './group/options.ts'
@@ -58,7 +60,8 @@ export interface FetchOptions {
   readonly onOversizedBatch?: OnOversizedBatch | null
   /**
    * Called when the position in a partition has become invalid, before any further record of it is delivered. Use it to
-   * discard state that was derived from earlier records. It may call `seek`. If it throws, the consumer fails.
+   * discard state that was derived from earlier records. It may call `seek`. It is not awaited. If it throws or
+   * rejects, the consumer fails.
    */
   readonly onPositionReset?: ((reset: PositionReset) => void) | null
 }
@@ -112,7 +115,11 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
 }
 
 export function resetOf({ autoOffsetReset }: FetchSettings, topic: string): OffsetReset {
-  return typeof autoOffsetReset === 'function' ? autoOffsetReset(topic) : autoOffsetReset
+  if (typeof autoOffsetReset !== 'function') return autoOffsetReset
+  const reset = requireSync('autoOffsetReset', autoOffsetReset(topic))
+  if (reset === 'earliest' || reset === 'latest' || reset === 'none' || Number.isInteger(reset?.timestamp)) return reset
+  const message = `\`autoOffsetReset\` must return 'earliest', 'latest', 'none' or { timestamp } for topic "${topic}"`
+  throw new KafkaError('INVALID_ARGUMENT', message, { topic })
 }
 
 /** A subscription: the name of a topic, a typed topic, or a pattern for names. Patterns need a group. */

@@ -4,7 +4,7 @@ import { Topics } from '../admin/topics.ts'
 import { checkOptions } from '../check-options.ts'
 import { HEADER, redriveTopicOf } from '../dead-letters/headers.ts'
 import type { Engine } from '../engine/engine.ts'
-import { KafkaError } from '../errors.ts'
+import { KafkaError, toError } from '../errors.ts'
 import { RETRY_OPTIONS } from '../option-names.ts'
 import { Producer } from '../producer/producer.ts'
 import type { DecryptedTopics } from '../tracing/decrypted-topics.ts'
@@ -187,7 +187,7 @@ export class RetryPolicy {
     if (to === undefined) throw error
     const { topic, partition, offset, attempt: first } = this.original(raw)
     const reported = decrypted?.redact(topic, error) ?? error
-    const reason = reported instanceof Error ? reported.message : String(reported)
+    const reason = toError(reported).message
     const { [HEADER.redrivenFrom]: _, ...otherHeaders } = raw.headers
     const headers = {
       ...otherHeaders,

@@ -1,3 +1,4 @@
+import { isThenable } from '../callbacks.ts'
 import type { Batch, RecordBatch } from './batch.ts'
 import { type Feed, MAX_POLL_RECORDS } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -76,7 +77,7 @@ async function processRecords<R extends AnyRecord>(
       const record = records[done]!
       const raw = batch.raw[done]!
       const work = feed.process(batch, raw, record, eachRecord)
-      if (work instanceof Promise) await work
+      if (isThenable(work)) await work
       batch.resolve(raw)
       done++
     }

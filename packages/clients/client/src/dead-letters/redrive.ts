@@ -3,6 +3,7 @@
 import { sleep } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
 import type { AdminCallOptions } from '../admin/partial.ts'
+import { requireSync } from '../callbacks.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchControlResources } from '../engine/security-context.ts'
 import { KafkaError } from '../errors.ts'
@@ -29,7 +30,7 @@ export interface RedriveOptions extends AdminCallOptions {
   /** Returns what a redrive would do, and writes nothing. */
   readonly dryRun?: boolean
   /** Called after each transaction, with the result so far. */
-  readonly onProgress?: (result: RedriveResult) => void
+  readonly onProgress?: (result: RedriveResult) => unknown
   /** @internal */
   readonly source?: LetterSource
 }
@@ -78,7 +79,7 @@ export async function redrive(
       call.signal?.throwIfAborted()
       const committed = dryRun ? moves : await writer.commit(moves)
       for (const { to } of committed) counts.moved(to!.topic)
-      options.onProgress?.(counts.result)
+      await options.onProgress?.(counts.result)
       if (perSecond < Infinity && !dryRun) await sleep(engine.world.clock, (committed.length / perSecond) * 1000)
       moves = []
       bytes = 0
@@ -102,7 +103,9 @@ export async function redrive(
 }
 
 function isSelected(letter: DeadLetter, { group, filter }: RedriveOptions): boolean {
-  return (group === undefined || letter.group === group) && filter?.(letter) !== false
+  return (
+    (group === undefined || letter.group === group) && (filter === undefined || requireSync('filter', filter(letter)))
+  )
 }
 
 function sizeOf(letter: DeadLetter): number {

@@ -3,7 +3,7 @@ import { checkOptions } from '../check-options.ts'
 import { NO_HEADERS } from '../consumer/record.ts'
 import { abortedError } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
-import { KafkaError } from '../errors.ts'
+import { KafkaError, toError } from '../errors.ts'
 import { SEND_OPTIONS } from '../option-names.ts'
 import type { Encoded, Serde, SerdeContext, Topic, TypedTopic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
@@ -233,7 +233,7 @@ export class Producer {
         pending.records = records
         queue.pump()
       },
-      (error: Error) => queue.withdraw(pending, error),
+      (error: unknown) => queue.withdraw(pending, toError(error)),
     )
   }
 

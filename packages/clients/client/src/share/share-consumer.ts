@@ -186,7 +186,8 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       const verdict = await (span === null
         ? eachRecord(delivered)
         : span.adopt(delivered).around(() => eachRecord(delivered)))
-      acknowledge(Acknowledge[verdict ?? 'accept'])
+      // An arrow function often returns an unrelated value, such as the result of a query.
+      acknowledge(verdict === 'release' || verdict === 'reject' ? Acknowledge[verdict] : Acknowledge.accept)
     } catch (error) {
       span?.fail(error)
       const { topic, partition, offset } = record

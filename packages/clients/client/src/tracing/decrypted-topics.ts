@@ -1,4 +1,5 @@
 import type { EncryptionObserver } from '@ottla/base'
+import { toError } from '../errors.ts'
 
 /** Learns from a consumer's serdes what they decrypt, to keep it out of spans, logs and dead letters. */
 export class DecryptedTopics {
@@ -14,7 +15,7 @@ export class DecryptedTopics {
 
   /** Keeps only the name of an error that could quote a decrypted value. */
   redact(topic: string, thrown: unknown): Error {
-    const error = thrown instanceof Error ? thrown : new Error(String(thrown))
+    const error = toError(thrown)
     if (!this.#topics.key.has(topic) && !this.#topics.value.has(topic)) return error
     const { name } = error
     return Object.assign(new Error(`${name}: the details are hidden, because the topic has encrypted data`), { name })

@@ -27,7 +27,7 @@ import { type MirrorSettings, type MirrorStatus, statusOf } from './status.ts'
 export interface MirrorWaitOptions {
   /** Stops waiting. The operation continues on the brokers. */
   readonly signal?: AbortSignal
-  readonly onStatus?: (status: MirrorStatus) => void
+  readonly onStatus?: (status: MirrorStatus) => unknown
 }
 
 export interface MirrorPromoteOptions extends MirrorWaitOptions {
@@ -212,7 +212,7 @@ export class Mirrors {
         throw new KafkaError('ABORTED', `the promotion of the mirror "${name}" was cancelled`)
       }
       if (refusesGaps) await this.#refuseGaps(status, call)
-      onStatus?.(status)
+      await onStatus?.(status)
       await sleep(this.#engine.world.clock, POLL_MS)
       throwIfAborted(signal)
     }

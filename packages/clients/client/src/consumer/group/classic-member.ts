@@ -1,5 +1,6 @@
 import type { Timer } from '@ottla/base'
 import type { JoinGroupRequest, JoinGroupResponse, SyncGroupRequest } from '@ottla/protocol'
+import { requireSync } from '../../callbacks.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { keyOf } from '../assigned-partition.ts'
@@ -61,9 +62,12 @@ export class ClassicMember implements Membership, RebalanceHandler {
   }
 
   async leave(): Promise<void> {
-    await this.#rebalancer.leave()
-    this.#leader.stop()
-    this.#followUpRebalance?.cancel()
+    try {
+      await this.#rebalancer.leave()
+    } finally {
+      this.#leader.stop()
+      this.#followUpRebalance?.cancel()
+    }
   }
 
   async prepare(): Promise<void> {
@@ -82,7 +86,7 @@ export class ClassicMember implements Membership, RebalanceHandler {
           owned,
           generation,
           rack: clientRack === '' ? null : clientRack,
-          userData: assignor.userData?.(this.#lastAssignment ?? owned, generation) ?? null,
+          userData: requireSync('userData', assignor.userData?.(this.#lastAssignment ?? owned, generation)) ?? null,
         },
         assignor.subscriptionVersion,
       ),
@@ -116,8 +120,8 @@ export class ClassicMember implements Membership, RebalanceHandler {
     await this.#assignee.revoked(this.#assignee.owned)
   }
 
-  async lost(): Promise<void> {
-    await this.#assignee.lost(this.#assignee.owned)
+  async lost(failure?: Error): Promise<void> {
+    await this.#assignee.lost(this.#assignee.owned, failure)
     this.#lastAssignment = null
   }
 
@@ -130,7 +134,7 @@ export class ClassicMember implements Membership, RebalanceHandler {
   #notifyAssignor(userData: Buffer | null): void {
     const { clock } = this.#engine.world
     const assignor = this.#assignors.find(({ name }) => name === this.identity.assignor)
-    const time = assignor?.onAssignment?.(userData) ?? null
+    const time = requireSync('onAssignment', assignor?.onAssignment?.(userData)) ?? null
     this.#followUpRebalance?.cancel()
     if (time !== null)
       this.#followUpRebalance = clock.schedule(Math.max(0, time - clock.now()), () => this.#rebalancer.rejoin())

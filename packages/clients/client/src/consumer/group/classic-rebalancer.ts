@@ -13,7 +13,7 @@ import {
 } from '@ottla/protocol'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { brokerError, KafkaError } from '../../errors.ts'
+import { brokerError, KafkaError, toError } from '../../errors.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
 /** A member's rebalance callbacks. Heartbeats continue while they run. */
@@ -30,8 +30,8 @@ export interface RebalanceHandler {
   take(assignment: Buffer): Promise<boolean>
   /** Stops all work, because the member leaves the group. */
   release(): Promise<void>
-  /** Called when the member was evicted. Its assignment may already have a new owner. */
-  lost(): Promise<void>
+  /** Called when the member was evicted, or ends with `failure`. Its assignment may already have a new owner. */
+  lost(failure?: Error): Promise<void>
   /** The membership has ended with a non-retriable error. */
   failed(error: Error): void
 }
@@ -84,8 +84,11 @@ export class ClassicRebalancer {
     // This ends a JoinGroup request that waits for other members.
     this.#engine.closeLane(this.#options.lane)
     await this.#loop
-    await this.#handler.release()
-    await this.#sendLeaveGroup()
+    try {
+      await this.#handler.release()
+    } finally {
+      await this.#sendLeaveGroup()
+    }
   }
 
   async #sendLeaveGroup(): Promise<void> {
@@ -123,9 +126,9 @@ export class ClassicRebalancer {
       }
     } catch (error) {
       this.#hasLeft = true
-      await this.#handler.lost()
+      await this.#handler.lost(toError(error))
       await this.#sendLeaveGroup()
-      this.#handler.failed(error as Error)
+      this.#handler.failed(toError(error))
     }
   }
 

@@ -3,7 +3,7 @@ import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { brokerError, KafkaError } from '../../errors.ts'
+import { brokerError, KafkaError, toError } from '../../errors.ts'
 import { keyOf } from '../assigned-partition.ts'
 import { ConsumerHeartbeats } from './consumer-heartbeats.ts'
 import type { HeartbeatResult, Heartbeats, SendToCoordinator } from './heartbeats.ts'
@@ -71,8 +71,11 @@ export class ConsumerMember implements Membership {
     this.#engine.closeLane(this.#options.lane)
     await this.#loop
     await this.#reconciled
-    await this.#assignee.revoked(this.#assignee.owned)
-    await this.#sendLeave()
+    try {
+      await this.#assignee.revoked(this.#assignee.owned)
+    } finally {
+      await this.#sendLeave()
+    }
   }
 
   async #sendLeave(): Promise<void> {
@@ -117,9 +120,9 @@ export class ConsumerMember implements Membership {
     } catch (error) {
       this.#hasLeft = true
       await this.#reconciled
-      await this.#assignee.lost(this.#assignee.owned)
+      await this.#assignee.lost(this.#assignee.owned, toError(error))
       await this.#sendLeave()
-      this.#assignee.failed(error as Error)
+      this.#assignee.failed(toError(error))
     }
   }
 
@@ -157,7 +160,7 @@ export class ConsumerMember implements Membership {
       if (!this.#isReconciling) this.#reconciled = this.#reconcile()
     }
     const changed = this.#topics !== topics || JSON.stringify(this.#assignee.owned) !== JSON.stringify(owned)
-    if (!this.#hasLeft && !changed) await this.#pause(response.heartbeatIntervalMs)
+    if (!this.#hasLeft && !changed && this.#failure === null) await this.#pause(response.heartbeatIntervalMs)
     return ErrorCode.NONE
   }
 
@@ -178,7 +181,7 @@ export class ConsumerMember implements Membership {
         this.#wakeup?.abort()
       }
     } catch (error) {
-      this.#failure = error as Error
+      this.#failure = toError(error)
       this.#wakeup?.abort()
     } finally {
       this.#isReconciling = false

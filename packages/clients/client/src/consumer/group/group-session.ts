@@ -3,7 +3,7 @@ import { ErrorCode } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { DEFAULT_METADATA_MAX_AGE_MS } from '../../engine/options.ts'
-import { KafkaError } from '../../errors.ts'
+import { KafkaError, toError } from '../../errors.ts'
 import { type AssignedPartition, keyOf } from '../assigned-partition.ts'
 import type { Feed } from '../feed.ts'
 import type { Fetcher } from '../fetcher.ts'
@@ -134,8 +134,11 @@ export class GroupSession implements Assignee {
       'Find out why it takes so long, or raise `maxPollIntervalMs`'
     this.#engine.world.logger.log('error', message, { groupId, topic, partition })
     const removed = [...this.#fetcher.partitions.values()]
-    await this.#drop(this.owned, identity)
-    await membership.leave()
+    try {
+      await this.#drop(this.owned, identity)
+    } finally {
+      await membership.leave()
+    }
     while (!this.#closed && (await this.#feed.settle(removed, SETTLE_TIMEOUT_MS)));
     if (!this.#closed && !this.#feed.stopped) this.#start(membership instanceof ConsumerMember)
   }
@@ -233,8 +236,14 @@ export class GroupSession implements Assignee {
     this.#remove(removed, this.identity)
   }
 
-  async lost(partitions: readonly TopicPartition[]): Promise<void> {
+  async lost(partitions: readonly TopicPartition[], failure?: Error): Promise<void> {
     if (partitions.length === 0) return
+    if (failure !== undefined) {
+      // The application receives `failure`, which a second error must not replace.
+      return await this.#drop(partitions, this.identity).catch((error: unknown) =>
+        this.#log('warn', '`onPartitionsLost` has failed', toError(error).message),
+      )
+    }
     const reason =
       'the coordinator may have got no heartbeat within the session timeout. Look for network faults, and for code that ' +
       'blocks the event loop: no heartbeat is sent while it runs. Move such code to a worker thread, or raise the session timeout'

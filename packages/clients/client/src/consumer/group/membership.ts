@@ -21,8 +21,11 @@ export interface Assignee {
   assigned(partitions: readonly TopicPartition[]): Promise<void>
   /** Removes partitions. Resolves when their records are processed and committed. */
   revoked(partitions: readonly TopicPartition[]): Promise<void>
-  /** Removes partitions that another member may already read. Their offsets can no longer be committed. */
-  lost(partitions: readonly TopicPartition[]): Promise<void>
+  /**
+   * Removes partitions that another member may already read. Their offsets can no longer be committed. `failure` is the
+   * error that ends the membership, if any. The call does not reject then.
+   */
+  lost(partitions: readonly TopicPartition[], failure?: Error): Promise<void>
   /** The assignment has topics that this member has not subscribed to. It does not read them. */
   unsubscribed?(assigned: readonly string[], subscribed: readonly string[]): void
   /** The membership has ended with a non-retriable error. */
