@@ -214,6 +214,17 @@ export const stages: readonly Stage[] = [
   interop('security/acls', 40, { requiredBy: SECURITY }),
   interop('security/authentication', 70, { requiredBy: SECURITY }),
   interop('security/documented-settings', 50, { requiredBy: [...SECURITY, 'docs/security.md'] }),
+  interop('security/managed-kafka', 180, {
+    requiredBy: [
+      'docs/managed-kafka.md',
+      'docs/managed/',
+      'interop/security/managed/',
+      'packages/clients/client/src/client-properties.ts',
+      'packages/clients/client/src/credentials/',
+      'packages/clients/client/src/properties/',
+    ],
+    relatedTo: CONNECT,
+  }),
   interop('security/ottla-client', 80, { requiredBy: SECURITY }),
   interop('security/quotas', 20, { relatedTo: BROKER }),
   interop('security/tokens', 30, { requiredBy: SECURITY }),

@@ -50,7 +50,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/avro', '/connect-schema', '/frame', '/serdes', '/stored-check', '/type-mapping'],
   },
   http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/auth', '/light'] },
-  'object-store': { level: 1, pure: false, imports: below('base'), entryPoints: ['/aws'] },
+  'object-store': { level: 1, pure: false, imports: below('base'), entryPoints: ['/aws', '/msk-signer'] },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not
   // need its native package.
@@ -59,7 +59,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base'),
     tests: below('net'),
-    entryPoints: ['/config-providers', '/disk'],
+    entryPoints: ['/config-providers', '/disk', '/key-stores'],
   },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
   'streams-state': { level: 3, pure: false, imports: below('base', 'io-node') },

@@ -172,6 +172,7 @@ const INSTALLERS = {
   'npm-frameworks': (): void => npm('npm-frameworks'),
   'npm-datasets': (): void => npm('npm-datasets'),
   'npm-ksqldb': (): void => npm('npm-ksqldb'),
+  'npm-oidc': (): void => npm('npm-oidc'),
   'npm-mcp': (): void => npm('npm-mcp'),
   'npm-functions': (): void => npm('npm-functions'),
   'npm-schemas': (): void => npm('npm-schemas'),

@@ -95,6 +95,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'security/acls': ['kafka'],
   'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],
   'security/documented-settings': ['kafka', 'python', 'npm'],
+  'security/managed-kafka': ['kafka', 'npm-oidc'],
   'security/ottla-client': ['kafka', 'kcat'],
   'security/quotas': ['kafka', 'python'],
   'security/tokens': ['kafka', 'python'],

@@ -85,6 +85,13 @@ export default {
         '/docs/iceberg': 'Iceberg tables',
         '/packages/app/testing/': 'Testing',
       }),
+      section('Managed Kafka', {
+        '/docs/managed-kafka': 'Properties and OAuth',
+        '/docs/managed/confluent-cloud': 'Confluent Cloud',
+        '/docs/managed/amazon-msk': 'Amazon MSK',
+        '/docs/managed/azure-event-hubs': 'Azure Event Hubs',
+        '/docs/managed/aiven': 'Aiven',
+      }),
       section('Operate', {
         '/docs/configuration': 'Configuration',
         '/docs/cluster': 'Clusters and replication',

@@ -1,58 +1,83 @@
 /** Converts the properties of Java's clients and of librdkafka to options of Ottla's client. */
 
-import type { SaslOptions } from '@ottla/base'
-import { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
-import { KafkaError } from './errors.ts'
+import { parseProperties } from '@ottla/base'
+import { stderrLogger } from '@ottla/io-node'
+import { readConfigFile, redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
+import type { MskIamOptions } from './credentials/msk-iam.ts'
 import type { KafkaOptions } from './kafka.ts'
+import { invalid, PropertyReader } from './properties/reader.ts'
+import { registryOptionsOf } from './properties/registry.ts'
+import { type LoginContext, saslOf } from './properties/sasl.ts'
+import { tlsOf } from './properties/tls.ts'
+import { checkUnapplied } from './properties/unapplied.ts'
 
-/** Resolves to the file's content, decoded as latin1. */
-type ReadFile = (path: string) => Promise<string>
-
-/** Properties with two names. The functions below use the second name, which is Java's. */
-const ALIASES: Readonly<Record<string, string>> = {
-  'metadata.broker.list': 'bootstrap.servers',
-  brokers: 'bootstrap.servers',
-  'sasl.mechanisms': 'sasl.mechanism',
-  'ssl.ca.location': 'ssl.truststore.location',
-  'ssl.ca.pem': 'ssl.truststore.certificates',
-  'ssl.certificate.location': 'ssl.keystore.location',
-  'ssl.certificate.pem': 'ssl.keystore.certificate.chain',
-  'ssl.key.pem': 'ssl.keystore.key',
+export interface ClientPropertiesOptions {
+  /** Properties that replace those of the file, such as `bootstrap.servers`. */
+  readonly overrides?: Readonly<Record<string, string>>
+  /** Required for MSK IAM: `() => import('aws-msk-iam-sasl-signer-js')`. */
+  readonly mskSigner?: MskIamOptions['signer']
+  /** Told about producer and consumer properties, which are not applied. Default: a warning on stderr. */
+  readonly onWarning?: (message: string) => void
 }
 
-/** Customary properties that can be ignored without affecting security or durability. */
-const IGNORABLE_PROPERTIES =
-  /^(ssl\.(truststore|keystore)\.type|ssl\.(protocol|client\.auth)|client\.dns\.lookup|session\.timeout\.ms|config\.providers(\..*)?|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/
+/** Later entries take precedence. */
+const DURATIONS = [
+  ['socket.timeout.ms', 'requestTimeoutMs'],
+  ['request.timeout.ms', 'requestTimeoutMs'],
+  ['socket.connection.setup.timeout.ms', 'connectTimeoutMs'],
+  ['default.api.timeout.ms', 'callTimeoutMs'],
+  ['metadata.max.age.ms', 'metadataMaxAgeMs'],
+  ['connections.max.idle.ms', 'connectionsMaxIdleMs'],
+] as const
 
 /**
- * Throws a KafkaError INVALID_ARGUMENT for a property that the client does not support. Its message has no password.
+ * Reads a `client.properties` file for Java or librdkafka, and resolves to the options for `new Kafka()`: brokers, TLS,
+ * SASL, timeouts and the Schema Registry. The file must be trusted, because it can name other files and URLs.
+ *
+ * Rejects with a KafkaError INVALID_ARGUMENT if a file is unreadable, or a property is unknown or invalid.
+ */
+export async function readClientProperties(path: string, options: ClientPropertiesOptions = {}): Promise<KafkaOptions> {
+  const { overrides = {}, mskSigner, onWarning = (message) => stderrLogger().log('warn', message, {}) } = options
+  const text = await readConfigFile(path).catch((error: { code?: string }) => {
+    throw invalid(`${path} cannot be read: ${error.code}`)
+  })
+  const written = new Map([...parseProperties(text), ...Object.entries(overrides)])
+  let resolved = written
+  try {
+    resolved = await resolveOwnReferences(written)
+    const client = await kafkaOptionsOf(resolved, { loginPolicy: 'trusted', mskSigner, onWarning })
+    return { ...client, registry: await registryOptionsOf(resolved, client.sasl) }
+  } catch (error) {
+    throw invalid(`${path}: ${redactResolvedValues((error as Error).message, written, resolved)}`)
+  }
+}
+
+/**
+ * Converts the properties of the broker connection. It reads the files named by `ssl.*.location`, so callers
+ * must vet untrusted paths. Throws a KafkaError INVALID_ARGUMENT, whose message contains no secret.
  */
 export async function kafkaOptionsOf(
-  properties: ReadonlyMap<string, string>,
-  readFile: ReadFile,
+  given: ReadonlyMap<string, string>,
+  context: LoginContext & Pick<ClientPropertiesOptions, 'onWarning'>,
 ): Promise<KafkaOptions> {
-  const keys = new Map(Array.from(properties, ([key, value]) => [ALIASES[key] ?? key, value]))
-  const take = (key: string): string | undefined => {
-    const value = keys.get(key)
-    keys.delete(key)
-    return value === '' ? undefined : value
-  }
-  const protocol = (take('security.protocol') ?? 'PLAINTEXT').toUpperCase()
+  const properties = new PropertyReader(given)
+  const explicitProtocol = properties.take('security.protocol')?.toUpperCase()
+  const protocol = explicitProtocol ?? 'PLAINTEXT'
   if (!/^(SASL_)?(PLAINTEXT|SSL)$/.test(protocol)) {
     throw invalid(`security.protocol=${protocol}: write PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
   }
-  const tls = await tlsOf(take, readFile)
-  const sasl = saslOf(take)
-  const clientId = take('client.id')
-  const requestTimeoutMs = take('request.timeout.ms') ?? take('socket.timeout.ms')
-  const brokers = (take('bootstrap.servers') ?? '').split(',').filter((address) => address !== '')
-  // Producers already wait for all in-sync replicas by default.
-  if (/^(all|-1)$/.test(keys.get('acks')?.trim() ?? '')) take('acks')
-  const unknown = [...keys.keys()].filter((key) => !IGNORABLE_PROPERTIES.test(key))
-  if (unknown.length > 0) {
-    throw invalid(`ottla does not know the client property ${unknown.join(', ')}. Remove it, or check its name`)
+  const hasTls = protocol.endsWith('SSL')
+  const bootstrapServers = properties.take('bootstrap.servers') ?? ''
+  if (!hasTls && /SSL:\/\//i.test(bootstrapServers)) {
+    throw invalid('bootstrap.servers names a TLS listener: set security.protocol to SSL or SASL_SSL')
   }
-  if (!properties.get('security.protocol') && (sasl !== null || tls.ca !== undefined || tls.cert !== undefined)) {
+  const brokers = parseBootstrapServers(bootstrapServers)
+  const tls = await tlsOf(properties)
+  const sasl = await saslOf(properties, { ...context, brokers, tls: hasTls ? tls : null })
+  const clientId = properties.take('client.id')
+  const durations = durationsOf(properties)
+  const warning = checkUnapplied(properties.remaining)
+  if (explicitProtocol === undefined && (sasl ?? tls.ca ?? tls.cert ?? tls.pfx) !== undefined) {
     throw invalid(
       'the sasl.* and ssl.* properties would be ignored without security.protocol: set it to SASL_SSL, SSL or SASL_PLAINTEXT',
     )
@@ -60,72 +85,38 @@ export async function kafkaOptionsOf(
   if (protocol.startsWith('SASL_') && sasl === null) {
     throw invalid(`security.protocol=${protocol} needs sasl.mechanism, sasl.username and sasl.password`)
   }
+  if (warning !== null) context.onWarning?.(warning)
   return {
     brokers,
-    ...(protocol.endsWith('SSL') ? { tls } : {}),
-    ...(protocol.startsWith('SASL_') && sasl !== null ? { sasl } : {}),
-    ...(clientId === undefined ? {} : { clientId }),
-    ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs: Number(requestTimeoutMs) }),
+    ...(hasTls && { tls }),
+    ...(protocol.startsWith('SASL_') && sasl !== null && { sasl }),
+    ...(clientId !== undefined && { clientId }),
+    ...durations,
   }
 }
 
-type TakeProperty = (key: string) => string | undefined
-
-async function tlsOf(take: TakeProperty, readFile: ReadFile): Promise<Extract<KafkaOptions['tls'], object>> {
-  const ca = take('ssl.truststore.certificates') ?? (await pemFile('ssl.truststore.location', take, readFile))
-  take('ssl.truststore.password')
-  const store = await pemFile('ssl.keystore.location', take, readFile)
-  const cert = take('ssl.keystore.certificate.chain') ?? store
-  const key = take('ssl.keystore.key') ?? (await pemFile('ssl.key.location', take, readFile)) ?? store
-  const storePassword = take('ssl.keystore.password')
-  const passphrase = take('ssl.key.password') ?? storePassword
-  const checksName = take('ssl.endpoint.identification.algorithm') !== 'none'
-  const checksCertificate = take('enable.ssl.certificate.verification') !== 'false'
-  return {
-    ...(ca === undefined ? {} : { ca }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(passphrase === undefined ? {} : { passphrase }),
-    ...(checksName ? {} : { checkServerIdentity: () => undefined }),
-    ...(checksCertificate ? {} : { rejectUnauthorized: false }),
-  }
+/** Whether the properties were written for these brokers, and their credentials may therefore be sent to them. */
+export function namesBrokers(properties: ReadonlyMap<string, string>, brokers: readonly string[]): boolean {
+  const named = parseBootstrapServers(properties.get('bootstrap.servers') ?? '')
+  return brokers.every((address) => named.includes(address))
 }
 
-async function pemFile(key: string, take: TakeProperty, readFile: ReadFile): Promise<string | undefined> {
-  const file = take(key)
-  if (file === undefined) return undefined
-  const text = await readFile(file).catch((error: { code?: string }) => {
-    throw invalid(`${key}=${file} cannot be read: ${error.code}`)
-  })
-  if (text.includes('-----BEGIN')) return text
-  const how = `keytool -importkeystore -srckeystore ${file} -destkeystore store.p12 -deststoretype pkcs12, then openssl pkcs12 -in store.p12 -out store.pem`
-  throw invalid(`${key}=${file} is not a PEM file. Convert it: ${how}`)
+/** Confluent Cloud prints its endpoints as `SASL_SSL://host:port`. */
+function parseBootstrapServers(list: string): string[] {
+  const addresses = list.split(/[\s,]+/).filter((address) => address !== '')
+  return addresses.map((address) => address.replace(/^(SASL_)?(PLAINTEXT|SSL):\/\//i, ''))
 }
 
-/** Java's clients have user name and password in `sasl.jaas.config`. librdkafka has a property for each. */
-function saslOf(take: TakeProperty): SaslOptions | null {
-  const entry = take('sasl.jaas.config')
-  const jaas = entry === undefined ? undefined : parseJaas(entry)
-  if (jaas === null) {
-    // The message omits the value, which contains the password.
-    const syntax = 'MODULE required username="NAME" password="PASSWORD";'
-    throw invalid(`sasl.jaas.config is malformed: write ${syntax} with the semicolon`)
+function durationsOf(properties: PropertyReader): Partial<KafkaOptions> {
+  const durations: { [Option in (typeof DURATIONS)[number][1]]?: number } = {}
+  // Java disables the idle timeout with -1, and librdkafka with 0.
+  if (/^(-1|0)$/.test(properties.remaining.get('connections.max.idle.ms')?.trim() ?? '')) {
+    properties.take('connections.max.idle.ms')
+    durations.connectionsMaxIdleMs = Infinity
   }
-  const unsupported = unsupportedJaas(entry ?? '')
-  if (unsupported !== null) throw invalid(`sasl.jaas.config ${unsupported}`)
-  const mechanism = take('sasl.mechanism')?.toLowerCase()
-  const username = take('sasl.username') ?? jaas?.get('username')
-  const password = take('sasl.password') ?? jaas?.get('password')
-  if (mechanism === undefined && username === undefined) return null
-  if (mechanism !== 'plain' && mechanism !== 'scram-sha-256' && mechanism !== 'scram-sha-512') {
-    throw invalid(`sasl.mechanism=${mechanism ?? ''}: write PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512`)
+  for (const [name, option] of DURATIONS) {
+    const ms = properties.takeMs(name)
+    if (ms !== undefined) durations[option] = ms
   }
-  if (username === undefined || password === undefined) {
-    throw invalid(`sasl.mechanism=${mechanism} needs sasl.username and sasl.password`)
-  }
-  return { mechanism, username, password, ...delegationTokenOption(jaas) }
-}
-
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_ARGUMENT', message)
+  return durations
 }

@@ -107,6 +107,11 @@ export function toError(thrown: unknown): Error {
   }
 }
 
+/** Whether the cluster lacks an API or denies it to this user, as managed services do with many admin APIs. */
+export function isUnavailableApi(error: unknown): error is KafkaError {
+  return error instanceof KafkaError && /UNSUPPORTED_VERSION|AUTHORIZATION_FAILED/.test(error.code)
+}
+
 function networkFailure(error: NetworkError, what: string, details: KafkaErrorDetails): KafkaError {
   const timedOut = error.code === 'ETIMEDOUT'
   const errorCode = timedOut ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.NETWORK_EXCEPTION
@@ -133,7 +138,7 @@ const NETWORK_ADVICE: Readonly<Record<string, string>> = {
   ECONNRESET: 'The broker may have stopped. If it runs, its port may require `sasl` or `tls`.',
   ETLS: 'If your own authority has signed the certificate of the broker, pass its certificate as `tls.ca`.',
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-    'Set `tls.cert` and `tls.key`. In client properties, these are `ssl.keystore.location` with `ssl.keystore.type=PEM`.',
+    'Set `tls.cert` and `tls.key`. In client properties, set `ssl.keystore.location`.',
   EPROTO: 'Check that this is a Kafka port, and that `tls` matches the listener.',
 }
 

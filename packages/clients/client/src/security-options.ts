@@ -2,6 +2,9 @@
 import { type OptionRule, type OptionRules, option, type SaslOptions } from '@ottla/base'
 import type { ConnectionOptions } from '@ottla/io-node'
 import { checkOptions } from './check-options.ts'
+import type { ClientCredentialsOptions } from './credentials/client-credentials.ts'
+import type { MskIamOptions } from './credentials/msk-iam.ts'
+import { invalid } from './properties/reader.ts'
 
 const BYTES: OptionRule = { expected: 'a Buffer', accepts: (value) => ArrayBuffer.isView(value) }
 const PEM = option.anyOf(option.string, BYTES, option.array)
@@ -89,4 +92,47 @@ export function checkSaslOptions(sasl: SaslOptions): void {
   const { mechanism } = sasl
   checkOptions('`sasl`', { mechanism }, { mechanism: option.required(option.oneOf(...Object.keys(SASL_OPTIONS))) })
   checkOptions('`sasl`', sasl, SASL_OPTIONS[mechanism])
+}
+
+const CLIENT_CREDENTIALS_OPTIONS: OptionRules<ClientCredentialsOptions> = {
+  tokenEndpointUrl: option.required(option.string),
+  clientId: option.required(option.string),
+  clientSecret: option.required(option.string),
+  scope: option.string,
+  extensions: option.object,
+  urlEncodeCredentials: option.boolean,
+  tls: option.object,
+  requestTimeoutMs: option.number,
+}
+
+/** Throws a KafkaError INVALID_ARGUMENT. */
+export function checkClientCredentialsOptions(options: ClientCredentialsOptions): void {
+  checkOptions('`oauthClientCredentials`', options, CLIENT_CREDENTIALS_OPTIONS)
+  checkOptions('`tls`', options.tls ?? {}, TLS_OPTIONS)
+  const { tokenEndpointUrl, extensions = {} } = options
+  if (!/^https?:\/\//i.test(tokenEndpointUrl) || !URL.canParse(tokenEndpointUrl)) {
+    throw invalid('the OAuth token endpoint must be a URL that begins with https:// or http://')
+  }
+  // The syntax of RFC 7628, which reserves `auth` for the token.
+  for (const [name, value] of Object.entries(extensions)) {
+    if (name !== 'auth' && /^[A-Za-z]+$/.test(name) && /^[ -~]+$/.test(value)) continue
+    throw invalid('a SASL extension needs an alphabetic name other than "auth", and a printable ASCII value')
+  }
+}
+
+const MSK_IAM_OPTIONS: OptionRules<MskIamOptions> = {
+  signer: option.required(option.function),
+  region: option.required(option.string),
+  profile: option.knownAs(option.string, 'awsProfileName'),
+  roleArn: option.knownAs(option.string, 'awsRoleArn'),
+  roleSessionName: option.knownAs(option.string, 'awsRoleSessionName'),
+}
+
+/** Throws a KafkaError INVALID_ARGUMENT. */
+export function checkMskIamOptions(options: MskIamOptions): void {
+  checkOptions('`mskIam`', options, MSK_IAM_OPTIONS)
+  if (!/^[a-z\d-]+$/.test(options.region)) throw invalid('the AWS region must be a name such as eu-west-1')
+  if (options.profile !== undefined && (options.roleArn ?? options.roleSessionName) !== undefined) {
+    throw invalid('an AWS profile cannot be combined with a role: set role_arn and role_session_name in the profile')
+  }
 }

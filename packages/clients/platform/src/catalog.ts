@@ -60,7 +60,13 @@ export class TopicCatalog {
   /** By topic, including topics that the user may not describe. */
   async entries(options: AdminCallOptions = {}): Promise<ReadonlyMap<string, CatalogEntry>> {
     // Without new records the store fetches nothing, and would not notice a revoked permission.
-    const { mayRead, isMissing } = await topicRights(this.#kafka.engine, CATALOG_TOPIC)
+    const rights = await topicRights(this.#kafka.engine, CATALOG_TOPIC).catch((error: unknown) => {
+      if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') return null
+      throw error
+    })
+    // This broker cannot report permissions. A new store fetches from the start, so the broker enforces them.
+    if (rights === null) return await storeOf(this.#kafka).read(options)
+    const { mayRead, isMissing } = rights
     if (isMissing) return new Map()
     if (!mayRead) throw authorizationError(`READ for the topic ${CATALOG_TOPIC} to see owners, descriptions and tags`)
     return await this.#store.read(options)

@@ -36,8 +36,8 @@ export interface ImpersonationOptions {
 interface ClientPoolOptions {
   /** A caller's credentials replace `sasl`. */
   readonly cluster: KafkaOptions
-  /** The URL of the schema registry. Unless it contains credentials, the registry receives those of the caller. */
-  readonly registry?: string | undefined
+  /** The schema registry. Unless it has credentials of its own, it receives those of the caller. */
+  readonly registry?: string | RegistryOptions | undefined
   readonly clock: Clock
   readonly revalidationIntervalMs?: number | undefined
   readonly maxClients?: number
@@ -202,10 +202,11 @@ function saslOptions(own: SaslOptions, credentials: Credentials): SaslOptions {
   return { mechanism, username: credentials.name, password: credentials.password }
 }
 
-export function registryOptions(url: string, credentials: Credentials | null): RegistryOptions {
-  if (credentials === null || new URL(url).username !== '') return { url }
-  if ('bearer' in credentials) return { url, authentication: { token: credentials.bearer } }
-  return { url, authentication: { username: credentials.name, password: credentials.password } }
+export function registryOptions(registry: string | RegistryOptions, credentials: Credentials | null): RegistryOptions {
+  const own = typeof registry === 'string' ? { url: registry } : registry
+  if (credentials === null || own.authentication !== undefined || new URL(own.url).username !== '') return own
+  if ('bearer' in credentials) return { ...own, authentication: { token: credentials.bearer } }
+  return { ...own, authentication: { username: credentials.name, password: credentials.password } }
 }
 
 function shuttingDown(): HttpError {

@@ -34,6 +34,8 @@ export interface BearerToken {
   readonly value: string
   /** Additional values for the broker, for example `logicalCluster`. */
   readonly extensions?: Readonly<Record<string, string>>
+  /** Called if a broker rejects this token, so that a cache can discard it. */
+  readonly onRejected?: () => void
 }
 
 /** Your own mechanism, for example AWS_MSK_IAM. */

@@ -235,7 +235,12 @@ async function readAllowedFile(path: string, allowedPaths = ''): Promise<string>
 
 /** Reads a regular file of at most 1 MiB as UTF-8; a device or a pipe might never end. Errors have a `code`. */
 export async function readConfigFile(path: string): Promise<string> {
+  return (await readConfigBytes(path)).toString()
+}
+
+/** Like `readConfigFile`, for binary files such as key stores. */
+export async function readConfigBytes(path: string): Promise<Buffer> {
   const stats = await stat(path)
-  if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return await readFile(path, 'utf8')
+  if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return await readFile(path)
   throw Object.assign(new Error(`${path} is not a regular file of at most 1 MiB`), { code: 'not a small file' })
 }

@@ -10,6 +10,15 @@ export function tlsFetch(options: ConnectionOptions): Fetch {
   return fetchWith(https, new https.Agent(options))
 }
 
+/** A `fetch` for infrequent HTTP or HTTPS requests. Each one opens a new connection, and follows no redirect. */
+export function unpooledFetch(options: ConnectionOptions): Fetch {
+  return (url, request) => {
+    if (new URL(url).protocol === 'https:') return tlsFetch(options)(url, request)
+    const plain = process.getBuiltinModule('node:http')
+    return fetchWith(plain, new plain.Agent())(url, request)
+  }
+}
+
 /** Node's `fetch`, unless a test has faked `setImmediate`, which makes it hang on connection reuse. */
 export const plainFetch: Fetch = (url, request) => {
   if (!('clock' in globalThis.setImmediate)) return fetch(url, request)

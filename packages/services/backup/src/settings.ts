@@ -32,7 +32,7 @@ export async function restoreSettings(
   const admin = kafka.admin()
   const apply = (subject: string, change: Promise<void>): Promise<void> =>
     change.catch((error: unknown) => {
-      if (!(error instanceof KafkaError) || !error.code.startsWith('INVALID_')) throw error
+      if (!(error instanceof KafkaError) || !/^INVALID_|^UNSUPPORTED_VERSION$/.test(error.code)) throw error
       report.problems.add(`this cluster rejects ${subject}: ${error.message}`)
     })
   await forEachConcurrently(settings.groupConfigs, CONCURRENCY, async ({ groupId: name, configs }) => {
@@ -44,17 +44,22 @@ export async function restoreSettings(
   await forEachConcurrently(settings.quotas, CONCURRENCY, ({ entity, values }) =>
     apply(`the quota of ${JSON.stringify(entity)}`, admin.quotas.set(entity, values, options)),
   )
-  const existingUsers = new Set(await readUserNames(kafka))
+  const existingUsers = new Set(await readUserNames(kafka).catch(emptyIfUnsupported))
   const users = settings.users.filter((name) => !existingUsers.has(name))
   if (users.length > 0) {
     report.problems.add(
       `these SCRAM users are missing, because brokers never reveal credentials: ${users.join(', ')}. Create them with: ottla kafka configs --bootstrap-server HOST --alter --entity-type users --entity-name NAME --add-config 'SCRAM-SHA-512=[password=...]'`,
     )
   }
-  const existingSettings = new Set(await listUncopied(kafka))
+  const existingSettings = new Set(await listUncopied(kafka).catch(emptyIfUnsupported))
   const uncopied = settings.uncopied.filter((name) => !existingSettings.has(name))
   if (uncopied.length > 0)
     report.warn(`these settings belong to the source deployment and are not restored: ${uncopied.join(', ')}`)
+}
+
+function emptyIfUnsupported(error: unknown): string[] {
+  if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') return []
+  throw error
 }
 
 function unreadable(subject: string, { code }: KafkaError): string {

@@ -1,7 +1,7 @@
 /** Connection options and client setup shared by all commands that use a cluster. */
 
 import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
-import { anyBroker } from '@ottla/client/internal'
+import { anyBroker, isTokenOutage } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { resolveOwnReferences } from '@ottla/io-node/config-providers'
 import { MetadataRequestType } from '@ottla/protocol'
@@ -19,14 +19,30 @@ export interface ClusterOptions {
 }
 
 export function withCluster(command: Command): Command {
+  command.option(
+    '-b, --brokers <host:port,...>',
+    `some brokers of the cluster (default: $OTTLA_BROKERS, then ${DEFAULT_CLUSTER})`,
+  )
+  return withProperties(command)
+}
+
+/** Adds the options that select client properties, unless the command already has them. */
+export function withProperties(command: Command): Command {
+  if (command.options.some(({ long }) => long === '--profile')) return command
   return command
-    .option(
-      '-b, --brokers <host:port,...>',
-      `some brokers of the cluster (default: $OTTLA_BROKERS, then ${DEFAULT_CLUSTER})`,
-    )
     .option('-X <key=value>', 'a client property of Java or librdkafka; may be repeated', collect, [])
     .option('--config <file>', 'a file with client properties')
     .option('--profile <name>', 'a cluster from `ottla profile ls`')
+}
+
+/** Chooses a service's URL. As for brokers, the environment overrides the current profile, but not an explicit one. */
+export function serviceUrl(
+  { config, profile, X = [] }: Partial<ClusterOptions>,
+  fromProperties: string | undefined,
+  variable: 'OTTLA_REGISTRY' | 'OTTLA_CONNECT',
+): string | undefined {
+  const isExplicit = config !== undefined || profile !== undefined || X.length > 0
+  return (isExplicit ? fromProperties : undefined) ?? process.env[variable] ?? fromProperties
 }
 
 /** Runs `work` with a client and closes it. */
@@ -48,7 +64,9 @@ export async function withKafka<T>(
 }
 
 /** Resolves to the client options and the number of bootstrap addresses. */
-export async function resolveCluster(options: ClusterOptions): Promise<{ options: KafkaOptions; given: number }> {
+export async function resolveCluster(
+  options: Partial<ClusterOptions>,
+): Promise<{ options: KafkaOptions; given: number }> {
   const { brokers, ...rest } = await kafkaOptionsOf(await unresolvedPropertiesOf(options))
   const given = brokers as readonly string[]
   return {
@@ -73,13 +91,15 @@ export async function probeBrokers({ engine }: Kafka, addressCount: number): Pro
       await engine.attempt(MetadataRequestType, body, anyBroker)
       return
     } catch (error) {
+      // A broker has responded, and the client retries an outage of the token issuer by itself.
+      if (isTokenOutage(error)) return
       if (attemptsLeft <= 1) throw error
     }
   }
 }
 
 /** The client properties with their references resolved. They may contain secrets, so never store them. */
-export async function propertiesOf(options: ClusterOptions): Promise<Map<string, string>> {
+export async function propertiesOf(options: Partial<ClusterOptions>): Promise<Map<string, string>> {
   return await resolveOwnReferences(await unresolvedPropertiesOf(options))
 }
 
@@ -88,8 +108,8 @@ export async function unresolvedPropertiesOf({
   brokers,
   config,
   profile,
-  X,
-}: ClusterOptions): Promise<Map<string, string>> {
+  X = [],
+}: Partial<ClusterOptions>): Promise<Map<string, string>> {
   const fromEnvironment = process.env['OTTLA_BROKERS']
   // The current profile does not apply to an explicitly specified cluster.
   const hasExplicitCluster = brokers !== undefined || config !== undefined || fromEnvironment !== undefined

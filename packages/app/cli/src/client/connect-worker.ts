@@ -4,30 +4,38 @@ import { defaultConnect } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { exitCodeOfStatus } from '../exit-codes.ts'
+import { type ClusterOptions, propertiesOf, serviceUrl, withProperties } from './cluster.ts'
+import { CONSOLE_URLS } from './properties.ts'
 
-export interface WorkerOptions {
+export interface WorkerOptions extends Omit<ClusterOptions, 'X'> {
   readonly url?: string
 }
 
 export function withWorker(command: Command): Command {
-  return command.option(
+  return withProperties(command).option(
     '-u, --url <url>',
-    'the HTTP interface of a worker (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)',
+    'the HTTP interface of a worker (default: console.connect.url, $OTTLA_CONNECT, then http://127.0.0.1:8083)',
   )
 }
 
 /** A copyable command line for the same worker, without the password. */
-export function connectCommandLine({ url }: WorkerOptions, words: string): string {
-  return `ottla connect ${words}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
+export function connectCommandLine({ url, profile, config }: WorkerOptions, words: string): string {
+  const selection = `${profile === undefined ? '' : ` --profile ${profile}`}${config === undefined ? '' : ` --config ${config}`}`
+  return `ottla connect ${words}${selection}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
+}
+
+export async function workerUrl(options: WorkerOptions): Promise<string> {
+  const configured = (await propertiesOf(options)).get(CONSOLE_URLS.connect)
+  return options.url ?? serviceUrl(options, configured, 'OTTLA_CONNECT') ?? defaultConnect()
 }
 
 export async function callWorker(
-  { url = defaultConnect() }: WorkerOptions,
+  options: WorkerOptions,
   method: string,
   path: string,
   body?: object,
 ): Promise<unknown> {
-  return await connectRequest(url, { method, path, body }, cliErrorOf)
+  return await connectRequest(await workerUrl(options), { method, path, body }, cliErrorOf)
 }
 
 function cliErrorOf({ code, reason, url, status }: ConnectFailure): CliError {

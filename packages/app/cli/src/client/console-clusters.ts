@@ -4,6 +4,7 @@ import { defaultConnect, defaultRegistry, defaultSql } from '@ottla/host/address
 import { CliError } from '@ottla/host/process'
 import { type ClusterOptions, propertiesOf } from './cluster.ts'
 import { CONSOLE_URLS } from './properties.ts'
+import { namedRegistry, registryUrlIn, urlWithCredentials } from './registry-address.ts'
 
 export interface ClusterChoice extends Omit<ClusterOptions, 'brokers' | 'profile'> {
   readonly brokers?: readonly string[]
@@ -33,12 +34,15 @@ export async function selectClusters(choice: ClusterChoice): Promise<ChosenClust
   return await Promise.all(
     clusters.map(async ({ name, options }) => {
       const properties = await propertiesOf(options)
-      const registry = registries.get(name) ?? properties.get(CONSOLE_URLS.registry)
+      const url = registries.get(name) ?? properties.get(CONSOLE_URLS.registry) ?? registryUrlIn(properties)
+      // $OTTLA_REGISTRY applies only to a single cluster.
+      const registry =
+        url !== undefined || isSingleCluster ? await namedRegistry({ ...options, registry: url }) : undefined
       const worker = workers.get(name) ?? properties.get(CONSOLE_URLS.connect)
       return {
         name,
         options,
-        registry: registry ?? (isSingleCluster ? defaultRegistry() : null),
+        registry: (registry && urlWithCredentials(registry)) ?? (isSingleCluster ? defaultRegistry() : null),
         worker: worker ?? (isSingleCluster ? defaultConnect() : null),
         sql: sqlServers.get(name) ?? properties.get(CONSOLE_URLS.sql) ?? (isSingleCluster ? defaultSql() : null),
       }

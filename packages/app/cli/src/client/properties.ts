@@ -1,12 +1,11 @@
 /** Converts the properties of Java's clients and of librdkafka to options of Ottla's client. */
 
-import { readFile } from 'node:fs/promises'
 import type { KafkaOptions } from '@ottla/client'
 import { kafkaOptionsOf as convert } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
 
-/** Profile properties that hold the service URLs for `ottla console` and `ottla sql`. */
+/** Properties that hold the URLs of a cluster's services. */
 export const CONSOLE_URLS = {
   registry: 'console.registry.url',
   connect: 'console.connect.url',
@@ -22,8 +21,20 @@ export async function kafkaOptionsOf(properties: ReadonlyMap<string, string>): P
   const clientProperties = new Map(resolved)
   for (const key of Object.values(CONSOLE_URLS)) clientProperties.delete(key)
   try {
-    return await convert(clientProperties, (path) => readFile(path, 'latin1'))
+    return await convert(clientProperties, {
+      loginPolicy: 'trusted',
+      mskSigner: () => import('@ottla/object-store/msk-signer'),
+      onWarning: warnOnce,
+    })
   } catch (error) {
     throw new CliError(redactResolvedValues((error as Error).message, properties, resolved), { exitCode: 2 })
   }
+}
+
+const printedWarnings = new Set<string>()
+
+/** A command may convert the same properties several times. */
+export function warnOnce(message: string): void {
+  if (!printedWarnings.has(message)) process.stderr.write(`warning: ${message}\n`)
+  printedWarnings.add(message)
 }

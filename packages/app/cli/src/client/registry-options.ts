@@ -1,22 +1,24 @@
 /** The `--registry` option and its client. */
-import { defaultRegistry } from '@ottla/host/addresses'
+
 import { CliError } from '@ottla/host/process'
 import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Command } from 'commander'
+import { type ClusterOptions, withProperties } from './cluster.ts'
+import { registryConnectionOf } from './registry-address.ts'
 
-export interface RegistryOption {
+export interface RegistryOption extends Omit<ClusterOptions, 'X'> {
   readonly registry?: string
 }
 
 export function withRegistry(command: Command): Command {
-  return command.option(
+  return withProperties(command).option(
     '-r, --registry <url>',
-    'URL of the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
+    'URL of the schema registry (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
   )
 }
 
-export function registryOf({ registry }: RegistryOption): RegistryClient {
-  return new RegistryClient(registry ?? defaultRegistry())
+export async function registryOf(options: RegistryOption): Promise<RegistryClient> {
+  return new RegistryClient(await registryConnectionOf(options))
 }
 
 /** Users often pass a topic name, so the error for an unknown subject explains subject naming. */

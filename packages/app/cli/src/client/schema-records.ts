@@ -32,7 +32,7 @@ export class SchemaRecords {
     const schemaRef = bytes && detectSchema(bytes, record.headers[headerName(part)])
     if (schemaRef === null) return bytes
     const { decodeValue, readableText, RecordDecoder: Decoder } = await import('@ottla/schema')
-    this.#decoder ??= new Decoder((await import('./registry-options.ts')).registryOf(this.#options), {
+    this.#decoder ??= new Decoder(await (await import('./registry-options.ts')).registryOf(this.#options), {
       monotonic: () => performance.now(),
     })
     // A user without the key still sees the fields that are not encrypted.

@@ -25,7 +25,8 @@ import {
   SchemaError,
 } from '@ottla/schema'
 import { hasPlausibleId } from '@ottla/schema/frame'
-import type { RegistryOption } from './registry-options.ts'
+import { namedRegistry } from './registry-address.ts'
+import { type RegistryOption, registryOf } from './registry-options.ts'
 
 type KeyOrValue = 'key' | 'value'
 type Encode = (text: string) => Promise<Buffer>
@@ -86,8 +87,7 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
 
 /** The default registry must belong to this cluster, because foreign ids would make records unreadable. */
 async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
-  const named = options.registry ?? process.env['OTTLA_REGISTRY']
-  if (named !== undefined) return new RegistryClient(named)
+  if ((await namedRegistry(options)) !== undefined) return await registryOf(options)
   const about = await new RegistryClient(defaultRegistry(), REGISTRY_PROBE_TIMEOUT_MS)
     .call<{ readonly scope?: { readonly clusters?: Readonly<Record<string, string>> } } | null>(
       'GET',

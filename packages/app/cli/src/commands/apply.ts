@@ -1,10 +1,12 @@
 /** `ottla apply`: makes a cluster match a project file. */
-import { defaultConnect, defaultRegistry } from '@ottla/host/addresses'
+
 import { applyPlan, type Change, type Plan, planProject, readProject } from '@ottla/project'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { workerUrl } from '../client/connect-worker.ts'
 import { note, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
+import { registryConnectionOf, registryUrlOf } from '../client/registry-address.ts'
 import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
 import { planText } from '../project/plan-text.ts'
 import { PROJECT_FILE } from '../project/project-file.ts'
@@ -31,18 +33,17 @@ export function apply(command: Command): void {
 }
 
 async function run(options: ApplyOptions): Promise<void> {
-  const {
-    file,
-    registry = defaultRegistry(),
-    connect = defaultConnect(),
-    prune = false,
-    resendSecrets = false,
-  } = options
+  const { file, prune = false, resendSecrets = false } = options
   const project = await readProject(file, process.env)
   const { sasl } = (await resolveCluster(options)).options
   const principal = sasl !== undefined && 'username' in sasl ? `User:${sasl.username}` : undefined
   await withKafka(options, async (kafka) => {
-    const target = { kafka, registryUrl: registry, connectUrl: connect }
+    const target = {
+      kafka,
+      registryUrl: await registryUrlOf(options),
+      registry: await registryConnectionOf(options),
+      connectUrl: options.connect ?? (await workerUrl(options)),
+    }
     const plan = await planProject(project, target, { prune, principal, resendSecrets })
     show(plan, options)
     const { changes } = plan

@@ -1,7 +1,6 @@
 /** `ottla asyncapi`: exports topics and their data contracts as an AsyncAPI document. */
 import { isManagedTopic } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { defaultRegistry } from '@ottla/host/addresses'
 import { NO_ENTRY, readCatalog } from '@ottla/platform'
 import { RegistryClient } from '@ottla/schema'
 import type { Command } from 'commander'
@@ -9,8 +8,10 @@ import { asyncApiOf, type Channel } from '../asyncapi/document.ts'
 import type { Contract } from '../asyncapi/message.ts'
 import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
 import { writeOut } from '../client/read-range.ts'
+import { registryConnectionOf } from '../client/registry-address.ts'
 import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
+import { readableTopicConfigs } from '../client/topic-configs.ts'
 import { readersOfTopics } from '../client/topic-readers.ts'
 
 interface ExportOptions extends ClusterOptions, RegistryOption {
@@ -28,46 +29,43 @@ export function asyncapi(command: Command): void {
     .option('--no-schemas', 'for a cluster without a schema registry')
     .addHelpText('after', '\nExample:\n  ottla asyncapi --title Shop > asyncapi.json')
     .action(async (names: string[], options: ExportOptions) => {
-      const url = options.schemas ? (options.registry ?? defaultRegistry()) : null
-      const registry = url === null ? null : new RegistryClient(url)
+      const connection = options.schemas ? await registryConnectionOf(options) : null
+      const registry = connection && new RegistryClient(connection)
       const { brokers, tls } = (await resolveCluster(options)).options
       const document = asyncApiOf({
         title: options.title,
         version: options.apiVersion,
         broker: (brokers as readonly string[])[0]!,
         hasTls: Boolean(tls),
-        registryUrl: url === null ? null : stripCredentials(url),
+        registryUrl: connection?.url ?? null,
         channels: await withKafka(options, (kafka) => channelsOf(kafka, registry, names)),
       })
       await writeOut(Buffer.from(`${JSON.stringify(document, null, 2)}\n`))
     })
 }
 
-function stripCredentials(urls: string): string {
-  const { origin, pathname } = new URL(urls.split(',')[0]!)
-  return `${origin}${pathname}`.replace(/\/$/, '')
-}
-
 async function channelsOf(kafka: Kafka, registry: RegistryClient | null, names: readonly string[]): Promise<Channel[]> {
-  const { topics, configs } = kafka.admin()
+  const { topics } = kafka.admin()
   const infos =
     names.length === 0
       ? (await topics.list()).filter(({ name }) => !isManagedTopic(name))
       : await withTopicSuggestions(kafka, () => topics.describe(names))
   if (infos.length === 0) return []
-  const [entries, readers, described] = await Promise.all([
+  const [entries, readers, configsOf] = await Promise.all([
     readCatalog(kafka),
     readersOfTopics(kafka),
-    configs.describe(infos.map(({ name }) => ({ type: 'topic', name }))),
+    readableTopicConfigs(
+      kafka,
+      infos.map(({ name }) => name),
+    ),
   ])
-  const configsOf = new Map(described.map(({ name, entries: all }) => [name, all]))
   const channels: Channel[] = []
   for (const info of infos) {
     const { name } = info
     channels.push({
       info,
       entry: entries.get(name) ?? NO_ENTRY,
-      configs: new Map(configsOf.get(name)!.map((one) => [one.name, one.value])),
+      configs: new Map(configsOf.get(name)?.map((one) => [one.name, one.value])),
       readers: readers.get(name) ?? [],
       key: registry && (await contractOf(registry, `${name}-key`)),
       value: registry && (await contractOf(registry, `${name}-value`)),

@@ -2,11 +2,11 @@
 
 import { formatAddress } from '@ottla/base'
 import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
-import { checkHealth, type HealthProblem } from '@ottla/client/internal'
+import { checkHealth, type HealthProblem, isUnavailableApi } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { formatDuration, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
+import { formatDuration, note, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUnclean } from './cluster-elect.ts'
@@ -53,12 +53,14 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
   const sizes = await Promise.all(
     brokers.map(async ({ id, isFenced }) => (isFenced ? null : await fetchLogBytes(kafka, id))),
   )
+  if (sizes.includes('unavailable'))
+    note('Sizes are unknown: the cluster lacks DescribeLogDirs, or denies it to this user.')
   const partitions = topics.flatMap((topic) => topic.partitions)
   const rows = brokers.map((broker, at) => ({
     ...broker,
     leaders: partitions.filter(({ leader }) => leader === broker.id).length,
     replicas: partitions.filter((partition) => partition.replicas.includes(broker.id)).length,
-    bytes: sizes[at] ?? null,
+    bytes: typeof sizes[at] === 'number' ? sizes[at] : null,
   }))
   if (output === 'json') {
     print(
@@ -74,17 +76,18 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
     LEADERS: (row) => row.leaders,
     REPLICAS: (row) => row.replicas,
     MB: (row) => (row.bytes === null ? null : Number((row.bytes / 1e6).toFixed(1))),
-    STATE: (row) => (row.isFenced ? 'fenced' : row.bytes === null ? 'no response' : 'up'),
+    STATE: (row) => (row.isFenced ? 'fenced' : sizes[rows.indexOf(row)] === null ? 'no response' : 'up'),
   })
 }
 
 /** null if the broker does not respond. Without a controller, a dead broker is not fenced. */
-async function fetchLogBytes(kafka: Kafka, brokerId: number): Promise<number | null> {
+async function fetchLogBytes(kafka: Kafka, brokerId: number): Promise<number | 'unavailable' | null> {
   try {
     const directories = await kafka.admin().cluster.logDirectories(brokerId, { totalTimeoutMs: 5000 })
     return directories.flatMap(({ replicas }) => replicas).reduce((sum, { bytes }) => sum + bytes, 0)
   } catch (error) {
     if (error instanceof KafkaError && error.retriable) return null
+    if (isUnavailableApi(error)) return 'unavailable'
     throw error
   }
 }
@@ -93,9 +96,12 @@ async function fetchLogBytes(kafka: Kafka, brokerId: number): Promise<number | n
 const SHORT_TIMEOUT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
 
 async function health(kafka: Kafka, { output }: Options): Promise<void> {
-  const problems = await checkHealth(kafka.engine, kafka.admin())
+  const skipped = new Set<string>()
+  const problems = await checkHealth(kafka.engine, kafka.admin(), (check, code) => skipped.add(`${check} (${code})`))
+  if (skipped.size > 0) note(`Not checked: ${[...skipped].sort().join(', ')}.`)
   if (output === 'table' && problems.length === 0) {
-    print('healthy: every partition has a leader and all its replicas, and all brokers and controllers work\n')
+    const nodes = skipped.size === 0 ? 'all brokers and controllers work' : 'all brokers respond'
+    print(`healthy: every partition has a leader and all its replicas, and ${nodes}\n`)
     return
   }
   printRows(output === 'table' ? collapseProblems(problems) : problems, output, {

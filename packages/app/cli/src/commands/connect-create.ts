@@ -39,7 +39,7 @@ export function addCreate(parent: Command): void {
   withCluster(withWorker(parent.command('create').description('creates a connector, or changes it')))
     .option(
       '-r, --registry <url>',
-      'the schema registry of the topics (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
+      'the schema registry of the topics (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
     )
     .argument('<address or name>', 'a database, a web address or a file; or the name of a connector with your settings')
     .argument('[key=value...]', 'settings of the connector')

@@ -23,7 +23,8 @@ export interface ConnectStartOptions extends ClusterOptions, ServicePortOptions 
 
 const HOST = '127.0.0.1'
 /** Worker properties that configure its Kafka client. The rest configure Connect. */
-const CLIENT_PROPERTY = /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms)$/
+const CLIENT_PROPERTY =
+  /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms|connections\.max\.idle\.ms|https\.ca\..*)$/
 
 export async function connectStart(options: ConnectStartOptions): Promise<void> {
   const all = await propertiesOf(options)

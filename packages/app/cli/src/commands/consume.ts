@@ -42,7 +42,10 @@ export function consume(command: Command): void {
       new Option('--key-window <type>', 'decode the windowed keys of SQL and Streams').choices(KEY_WINDOW_TYPES),
     )
     .option('--grep <pattern>', 'only records whose key or value matches this regular expression')
-    .option('--registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
+    .option(
+      '--registry <url>',
+      'the schema registry (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
+    )
     .option('--uncommitted', 'also records of open and aborted transactions')
     // Accepted for `kafka-console-consumer` users. It is already the default.
     .addOption(new Option('--from-beginning').hideHelp())

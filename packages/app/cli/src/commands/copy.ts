@@ -12,6 +12,7 @@ interface CopyOptions extends ClusterOptions {
   readonly offset: string
   readonly toBrokers?: string
   readonly toConfig?: string
+  readonly toProfile?: string
   readonly samePartitions?: boolean
 }
 
@@ -22,6 +23,7 @@ export function copy(command: Command): void {
     .option('-o, --offset <range>', RANGE_HELP, ':end')
     .option('--to-brokers <host:port,...>', 'another cluster that gets the records')
     .option('--to-config <file>', 'a file with client properties for that cluster')
+    .option('--to-profile <name>', 'the profile of that cluster')
     .option('--same-partitions', 'each record keeps its partition (default: chosen by the key)')
     .addHelpText(
       'after',
@@ -32,12 +34,17 @@ Examples:
     )
     .action(async (from: string, to: string, options: CopyOptions) => {
       await withKafka(options, async (source) => {
-        const { toBrokers, toConfig } = options
-        if (toBrokers === undefined && toConfig === undefined) {
+        const { toBrokers, toConfig, toProfile } = options
+        if ((toBrokers ?? toConfig ?? toProfile) === undefined) {
           await run(source, source, from, to, options)
           return
         }
-        const target = { X: [], ...(toBrokers && { brokers: toBrokers }), ...(toConfig && { config: toConfig }) }
+        const target = {
+          X: [],
+          ...(toBrokers && { brokers: toBrokers }),
+          ...(toConfig && { config: toConfig }),
+          ...(toProfile && { profile: toProfile }),
+        }
         await withKafka(target, async (kafka) => await run(source, kafka, from, to, options))
       })
     })

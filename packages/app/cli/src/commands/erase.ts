@@ -58,7 +58,7 @@ async function run(id: string, options: Options): Promise<void> {
   const erasure = { id, topics: options.keysOnly === true ? null : patternOf(options.topics), backups: options.backup }
   await withKafka(options, async (kafka) => {
     const { clock } = kafka.engine.world
-    const steps = await planErasure(kafka, registryOf(options), erasure)
+    const steps = await planErasure(kafka, await registryOf(options), erasure)
     const planned = steps.map((step) => rowOf(step, 'planned', clock.now()))
     if (options.dryRun === true) printRows(planned, options.output, COLUMNS)
     else if (options.yes !== true) note(table(planned, COLUMNS))

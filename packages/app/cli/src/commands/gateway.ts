@@ -5,6 +5,7 @@ import { GATEWAY_PORT } from '@ottla/host/addresses'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
+import { namedRegistry } from '../client/registry-address.ts'
 import { collect } from '../input/collect.ts'
 import { port } from '../input/port.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
@@ -26,7 +27,7 @@ export function gateway(command: Command): void {
     .description('runs an HTTP gateway for a cluster: REST and server-sent events')
     .option('--port <port>', 'port of the gateway', port, GATEWAY_PORT)
     .option('--host <address>', 'the address of the gateway; other machines need a cluster with SASL', '127.0.0.1')
-    .option('-r, --registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then none)')
+    .option('-r, --registry <url>', 'the schema registry (default: schema.registry.url, $OTTLA_REGISTRY, then none)')
     .option('--allow-origin <origin>', 'a website whose pages may use the gateway; may be repeated', collect, [])
     .option('--advertised-url <url>', 'behind a load balancer: the URL of this one gateway, for its consumers')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the gateway has HTTPS')
@@ -64,7 +65,7 @@ async function run(options: GatewayOptions): Promise<void> {
     tls,
     // MQTT 3.1.1 cannot tell a device why it was rejected, so the reason must be logged.
     cluster: mqttPort === undefined ? cluster : { ...cluster, logger: 'warn' },
-    registry: options.registry ?? process.env['OTTLA_REGISTRY'],
+    registry: await namedRegistry(options),
     ownUrl: options.advertisedUrl,
     allowedOrigins: options.allowOrigin,
     secret: process.env['OTTLA_GATEWAY_SECRET'],

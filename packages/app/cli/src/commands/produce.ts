@@ -38,7 +38,10 @@ export function produce(command: Command): void {
     .addOption(
       new Option('-z, --compression <type>', 'compression of the batches').choices(compressions).default('none'),
     )
-    .option('-r, --registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
+    .option(
+      '-r, --registry <url>',
+      'the schema registry (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
+    )
     .option(
       '--message <name>',
       'the Protobuf message of the values (default: that of the last record, or the first one)',

@@ -1,4 +1,6 @@
 /** `ottla profile`: names for clusters, so that commands need no `-b` and `-X`. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { type ClusterOptions, unresolvedPropertiesOf, withCluster } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
@@ -42,6 +44,10 @@ Examples:
 async function create(name: string, options: ClusterOptions): Promise<void> {
   const properties = await unresolvedPropertiesOf(options)
   await kafkaOptionsOf(properties)
+  // A profile must work from any directory. References and librdkafka's `probe` are not files, and stay as they are.
+  for (const [key, value] of properties) {
+    if (key.endsWith('.location') && existsSync(value.trim())) properties.set(key, resolve(value.trim()))
+  }
   const { profiles } = await readProfiles()
   await writeProfiles({ current: name, profiles: { ...profiles, [name]: Object.fromEntries(properties) } })
   print(`commands use ${name} from now on\n`)

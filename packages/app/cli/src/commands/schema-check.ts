@@ -27,7 +27,7 @@ export function addCheck(command: Command): void {
     .option('--strict', 'also fail if the compatibility level allows a change that can break a consumer')
     .addHelpText('after', '\nExamples:\n  ottla schema check --strict\n  ottla schema check orders-value order.avsc')
     .action(async (subject: string | undefined, file: string | undefined, options: CheckOptions) => {
-      const checks = await checkSchemas(await schemasOf(subject, file, options), registryOf(options))
+      const checks = await checkSchemas(await schemasOf(subject, file, options), await registryOf(options))
       if (subject !== undefined && checks[0]!.latest === null) await refuseTopicName(subject, options)
       const readers = checks.some(canBreak) ? await withKafka(options, readersOfTopics).catch(errorText) : new Map()
       const fails = (one: SchemaCheck): boolean => (options.strict === true ? canBreak(one) : one.refusal !== null)
@@ -55,7 +55,8 @@ async function schemasOf(
 
 /** If a topic name were mistaken for a subject, any schema would pass as a first version. */
 async function refuseTopicName(name: string, options: RegistryOption): Promise<void> {
-  const subjects = await registryOf(options).call<string[]>('GET', '/subjects')
+  const registry = await registryOf(options)
+  const subjects = await registry.call<string[]>('GET', '/subjects')
   const meant = subjects.filter((one) => one === `${name}-value` || one === `${name}-key`)
   if (meant.length > 0)
     throw new CliError(`there is no subject ${name}. Did you mean ${meant.join(' or ')}?`, { exitCode: 3 })

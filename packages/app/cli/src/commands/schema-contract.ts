@@ -21,14 +21,14 @@ export function addContract(command: Command): void {
   withRegistry(command.command('rules').description('prints or replaces the rules of a subject').argument('<subject>'))
     .argument('[file]', RULES_HELP)
     .action(async (subject: string, file: string | undefined, options: RegistryOption) => {
-      const registry = registryOf(options)
+      const registry = await registryOf(options)
       if (file === undefined) print(`${JSON.stringify((await versionOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
       else await change(registry, subject, { ruleSet: await readRuleSet(file) })
     })
   withRegistry(
     command.command('keys').description('creates missing data keys, and rotates expired ones').argument('<subject>'),
   ).action(async (subject: string, options: RegistryOption) => {
-    if (!(await createDataKeys(registryOf(options), subject)))
+    if (!(await createDataKeys(await registryOf(options), subject)))
       throw new CliError(`${subject} has no rule that encrypts`)
     print(`${subject} has its data keys\n`)
   })
@@ -46,7 +46,7 @@ export function addContract(command: Command): void {
         given: string[],
         options: RegistryOption & OutputOptions & { remove?: boolean },
       ) => {
-        const registry = registryOf(options)
+        const registry = await registryOf(options)
         if (field === undefined) {
           const fields = fieldsOf({
             known: await registry.byVersion(subject, (await versionOf(registry, subject)).version),

@@ -43,7 +43,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
   const { topics: admin } = kafka.admin()
   const all = named.length > 0 ? await admin.describe([...new Set(named)]) : await admin.list()
   const topics = all.map(({ name }) => name).filter((name) => named.length > 0 || topicPolicy(name).erase !== 'skip')
-  const registry = registryOf(options)
+  const registry = await registryOf(options)
   const progress = new Progress('scanning topics', topics.length)
   const samples = new Map<string, Sample>()
   try {

@@ -54,7 +54,8 @@ Examples:
 function addReadCommands(command: Command): void {
   withOutput(withRegistry(command.command('ls').description('lists the newest version of each subject'))).action(
     async (options: RegistryOption & OutputOptions) => {
-      const rows = await registryOf(options).call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
+      const registry = await registryOf(options)
+      const rows = await registry.call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
       printRows(rows, options.output, {
         SUBJECT: (row) => row.subject,
         VERSION: (row) => row.version,
@@ -66,13 +67,13 @@ function addReadCommands(command: Command): void {
   withRegistry(
     command.command('get').description('prints a schema').argument('<subject>').argument('[version]'),
   ).action(async (subject: string, version: string | undefined, options: RegistryOption) => {
-    print(`${formatSchema(await versionOf(registryOf(options), subject, version))}\n`)
+    print(`${formatSchema(await versionOf(await registryOf(options), subject, version))}\n`)
   })
   withRegistry(command.command('diff').description('compares two versions of a schema').argument('<subject>'))
     .argument('[from]', 'default: the version before `to`')
     .argument('[to]', 'default: the newest version')
     .action(async (subject: string, from: string | undefined, to: string | undefined, options: RegistryOption) => {
-      const registry = registryOf(options)
+      const registry = await registryOf(options)
       const now = await versionOf(registry, subject, to)
       const old = await versionOf(registry, subject, from ?? (await versionBefore(registry, now)))
       print(
@@ -84,7 +85,8 @@ function addReadCommands(command: Command): void {
   withRegistry(command.command('types').description('prints types of TypeScript for a schema').argument('<subject>'))
     .argument('[version]')
     .action(async (subject: string, version: string | undefined, options: RegistryOption) => {
-      const known = await registryOf(options).byVersion(subject, version ?? 'latest')
+      const registry = await registryOf(options)
+      const known = await registry.byVersion(subject, version ?? 'latest')
       print(typeScriptOf(known.schema, typeNameOf(subject)))
     })
 }
@@ -94,7 +96,7 @@ function addWriteCommands(command: Command): void {
     .argument('<file>', FILE_HELP)
     .option('--rules <file>', `${RULES_HELP} (default: the rules of the latest version)`)
     .action(async (subject: string, file: string, options: RegistryOption & { rules?: string }) => {
-      const registry = registryOf(options)
+      const registry = await registryOf(options)
       const body = await readSchemaFile(file)
       if (options.rules !== undefined) {
         const ruleSet = await readRuleSet(options.rules)
@@ -119,7 +121,7 @@ function addWriteCommands(command: Command): void {
         .default('id'),
     )
     .action(async (subject: string, check: string, options: RegistryOption) => {
-      const registry = registryOf(options)
+      const registry = await registryOf(options)
       const { schema: text, schemaType, references, metadata } = await versionOf(registry, subject)
       const properties = { ...metadata?.properties, 'ottla.enforce': check }
       await registry.call('POST', `/subjects/${encodeURIComponent(subject)}/versions`, {
@@ -136,7 +138,7 @@ function addWriteCommands(command: Command): void {
     .action(async (subject: string, options: RegistryOption & { permanent?: boolean; yes?: boolean }) => {
       const path = `/subjects/${encodeURIComponent(subject)}`
       await confirm(`This deletes all schemas of ${subject}`, options.yes)
-      const registry = registryOf(options)
+      const registry = await registryOf(options)
       const versions = await registry.call<number[]>(
         'DELETE',
         `${path}${options.permanent === true ? '?permanent=true' : ''}`,

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { startSql } from '@ottla/host'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
+import { namedRegistry } from '../client/registry-address.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
@@ -34,7 +35,7 @@ const LIMITS = {
 } as const satisfies Record<string, keyof Limits | 'sessionTimeoutMs' | 'numStandbyReplicas'>
 
 export async function runSqlServer(options: SqlServerOptions): Promise<void> {
-  const { host, port, registry, advertisedUrl: ownUrl, trustedProxies } = options
+  const { host, port, advertisedUrl: ownUrl, trustedProxies } = options
   const { sessionTimeoutMs, numStandbyReplicas, ...limits } = settingsOf(options.set)
   const { options: cluster } = await resolveCluster(options)
   // Without SASL a certificate would not help, so let the missing-SASL error surface instead.
@@ -44,7 +45,7 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
     port,
     tls,
     cluster,
-    registry,
+    registry: await namedRegistry(options),
     ownUrl,
     trustedProxies,
     limits,

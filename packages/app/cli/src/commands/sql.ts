@@ -136,7 +136,7 @@ async function openSession(
 ): Promise<Session | ServerSession> {
   const environment = {
     kafka,
-    registry: registryOf(options),
+    registry: await registryOf(options),
     unmask: options.unmask === true,
     onMask: maskNotes(),
     onProblem,
@@ -176,7 +176,7 @@ async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): 
   const variables = new Map<string, string>()
   await prompt({
     signal,
-    names: createCompletionSource(catalog, { kafka, registry: registryOf(options), onProblem: () => {} }),
+    names: createCompletionSource(catalog, { kafka, registry: await registryOf(options), onProblem: () => {} }),
     run: async (script, interrupted, ask) => {
       const statements = parseScript(script, variables)
       const loss = options.yes === true ? null : describeDataLoss(statements)

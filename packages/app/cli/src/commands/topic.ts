@@ -21,6 +21,7 @@ import {
 } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { readTiers, TIER_COLUMNS, type TierUsage } from '../client/tiers.ts'
+import { readableTopicConfigs } from '../client/topic-configs.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { addConfig } from './config.ts'
@@ -176,13 +177,13 @@ interface DescribedTopic {
 }
 
 async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<DescribedTopic[]> {
-  const { topics, configs, offsets } = kafka.admin()
+  const { topics, offsets } = kafka.admin()
   const infos = await topics.describe(names)
   const selection = infos.flatMap(({ name, partitions }) =>
     partitions.map(({ index }) => ({ topic: name, partition: index })),
   )
   const [described, starts, ends] = await Promise.all([
-    configs.describe(names.map((name) => ({ type: 'topic', name }))),
+    readableTopicConfigs(kafka, names),
     partial(offsets.list(selection, 'start')),
     partial(offsets.list(selection, 'end')),
   ])
@@ -190,7 +191,7 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
   const found = infos.map(({ name, id, partitions }) => {
     const offsetAt = (list: typeof starts, index: number): number | null =>
       list.succeeded.find((one) => one.topic === name && one.partition === index)?.offset ?? null
-    const overrides = described.find((one) => one.name === name)!.entries.filter(({ source }) => source === 'topic')
+    const overrides = (described.get(name) ?? []).filter(({ source }) => source === 'topic')
     return {
       name,
       id,

@@ -8,8 +8,8 @@ export interface Tool extends OptionNames {
   readonly run: (options: ToolOptions) => Promise<void>
 }
 
-/** Options that all tools have. The second one had other names before Kafka 4.2. */
-export const CONNECTION_OPTIONS = ['bootstrap-server', 'command-config'] as const
+/** Options that all tools have. `command-config` had other names before Kafka 4.2. */
+export const CONNECTION_OPTIONS = ['bootstrap-server', 'command-config', 'profile'] as const
 
 /** Runs `work` with a client for `--bootstrap-server`. */
 export async function withCluster(
@@ -21,8 +21,11 @@ export async function withCluster(
   const config = ['command-config', 'consumer.config', 'producer.config']
     .map((name) => options.value(name))
     .find(Boolean)
+  const profile = options.value('profile')
+  const brokers = profile === undefined ? options.required('bootstrap-server') : options.value('bootstrap-server')
   const cluster = {
-    brokers: options.required('bootstrap-server'),
+    ...(brokers !== undefined && { brokers }),
+    ...(profile !== undefined && { profile }),
     X: Array.from(properties, ([key, value]) => `${key}=${value}`),
     ...(config === undefined ? {} : { config }),
   }

@@ -1,6 +1,8 @@
 /** Helpers shared by the `ottla mirror` subcommands. */
-import { access } from 'node:fs/promises'
+import { parseProperties } from '@ottla/base'
 import type { Kafka, MirrorStatus } from '@ottla/client'
+import { namesBrokers } from '@ottla/client/internal'
+import { readConfigFile } from '@ottla/io-node/config-providers'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 
@@ -28,12 +30,12 @@ export async function withSourceKafka<T>(
   { source = from, sourceConfig }: SourceOptions,
   work: (kafka: Kafka) => Promise<T>,
 ): Promise<T> {
-  const existsLocally =
-    configFile !== undefined &&
-    (await access(configFile).then(
-      () => true,
-      () => false,
-    ))
-  const config = sourceConfig ?? (existsLocally ? configFile : undefined)
+  const config =
+    sourceConfig ?? (configFile !== undefined && (await isConfigFor(configFile, from)) ? configFile : undefined)
   return await withKafka({ brokers: source, X: [], ...(config === undefined ? {} : { config }) }, work)
+}
+
+/** The mirror's creator chose both the path and the brokers, and must not obtain this user's credentials that way. */
+async function isConfigFor(path: string, from: string): Promise<boolean> {
+  return namesBrokers(parseProperties(await readConfigFile(path).catch(() => '')), from.split(','))
 }

@@ -23,7 +23,7 @@ const READ_ONLY_SUFFIX = /,\s*read$/
 
 /** True if a client with these options authenticates. */
 export function hasCredentials({ sasl, tls }: KafkaOptions): boolean {
-  return sasl !== undefined || (typeof tls === 'object' && tls.cert !== undefined)
+  return sasl !== undefined || (typeof tls === 'object' && (tls.cert ?? tls.pfx) !== undefined)
 }
 
 /** Reads lines such as `alice=secret` and `bob=secret,read`. Throws CliError. */

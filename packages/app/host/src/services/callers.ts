@@ -1,6 +1,6 @@
 /** Shared by the services that impersonate their callers: the gateway and the SQL server. */
 
-import type { KafkaOptions } from '@ottla/client'
+import type { KafkaOptions, RegistryOptions } from '@ottla/client'
 import { Authenticator } from '@ottla/http/auth'
 import { NodeClock } from '@ottla/io-node'
 import { isLoopback, networksOf } from '@ottla/server'
@@ -13,8 +13,8 @@ import type { LazyServiceOptions } from './lazy-service.ts'
 export interface CallerSettings {
   /** With `sasl`, callers must authenticate, and their credentials replace these. */
   readonly cluster: KafkaOptions
-  /** The URL of the schema registry. Without a login in it, the registry gets the credentials of the caller. */
-  readonly registry?: string | undefined
+  /** The schema registry. Unless it has credentials of its own, it receives those of the caller. */
+  readonly registry?: string | RegistryOptions | undefined
   /** Comma-separated IP networks. */
   readonly trustedProxies?: string | undefined
   /** How often credentials and permissions in use are revalidated. Default 30 s. */
@@ -32,8 +32,9 @@ export function checkCallers(service: string, host: string, cluster: KafkaOption
     )
 }
 
-export function checkUrls(...urls: readonly (string | undefined)[]): void {
-  for (const url of urls) {
+export function checkUrls(...addresses: readonly (string | RegistryOptions | undefined)[]): void {
+  for (const address of addresses) {
+    const url = typeof address === 'object' ? String(address.url) : address
     if (url === undefined || /^https?:$/.test(URL.parse(url)?.protocol ?? '')) continue
     throw usageError('a URL must begin with http:// or https://')
   }

@@ -12,7 +12,7 @@ interface Config {
 export async function planSchemas(project: Project, draft: Draft, keptTopics: ReadonlySet<string>): Promise<void> {
   const isPruned = draft.prune === true && project.sections.has('schemas')
   if (project.schemas.length === 0 && !isPruned) return
-  const subjects = new Subjects(new RegistryClient(draft.registryUrl))
+  const subjects = new Subjects(new RegistryClient(draft.registry ?? draft.registryUrl))
   for (const declared of project.schemas) await planSubject(declared, subjects, draft)
   if (!isPruned) return
   const { registry } = subjects

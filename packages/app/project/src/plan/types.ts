@@ -1,9 +1,12 @@
+import type { RegistryConnection } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 
 export interface Target {
   readonly kafka: Kafka
   /** URLs may include credentials. A service is contacted only if the project has its section. */
   readonly registryUrl: string
+  /** The connection with the user's own credentials. Default: one to `registryUrl`. */
+  readonly registry?: RegistryConnection
   readonly connectUrl: string
 }
 

@@ -8,7 +8,7 @@ import {
 import { checkOptions } from '../check-options.ts'
 import { anyBroker, broker, controller, type Destination } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
-import { brokerError } from '../errors.ts'
+import { brokerError, isUnavailableApi } from '../errors.ts'
 import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
 import type { ChangeOptions } from './topics.ts'
@@ -109,7 +109,14 @@ export class Configs {
           })),
           includeDocumentation: documentation === true,
         })
-        const response = await this.#engine.call(DescribeConfigsRequestType, body, to, { ...call, errorOf: () => 0 })
+        const response = await this.#engine
+          .call(DescribeConfigsRequestType, body, to, { ...call, errorOf: () => 0 })
+          .catch((error: unknown) => {
+            if (!isUnavailableApi(error)) throw error
+            // Callers that tolerate unreadable configs then also work with a service that lacks this API.
+            for (const { name } of list) outcomes.fail(name, error)
+            return { results: [] }
+          })
         for (const result of response.results) {
           const resource = resourceOf(result)
           const details = { request: 'DescribeConfigs', ...topicOf(resource) }

@@ -3,7 +3,7 @@ import { ErrorCode, MetadataRequestType } from '@ottla/protocol'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { type TopicInfo, topicInfo } from '../engine/metadata.ts'
-import { KafkaError } from '../errors.ts'
+import { isUnavailableApi, KafkaError } from '../errors.ts'
 import type { Admin } from './admin.ts'
 import { describeQuorum, type LogDirectory, type Quorum, type QuorumReplica } from './cluster.ts'
 import { partial } from './partial.ts'
@@ -17,6 +17,8 @@ export interface HealthProblem {
   /** An explanation and a remedy. */
   readonly details: string
 }
+
+type OnSkipped = (check: string, errorName: string) => void
 
 const NO_CONTROLLER: HealthProblem = {
   kind: 'controller',
@@ -86,13 +88,13 @@ function* replicaProblems(directories: readonly LogDirectory[]): Generator<Healt
 /**
  * Queries every broker for its log directories and the quorum. Completes within about 20 s after the cluster is
  * described, even if nodes hang. Needs DESCRIBE on the cluster. Throws a KafkaError if no broker responds, and for
- * CLUSTER_AUTHORIZATION_FAILED.
+ * CLUSTER_AUTHORIZATION_FAILED. With `onSkipped`, a check that the cluster lacks or denies is reported there instead.
  */
-export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthProblem[]> {
+export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSkipped): Promise<HealthProblem[]> {
   const { brokers } = await admin.cluster.describe()
   await engine.refresh()
   const running = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
-  const reports = await Promise.all(running.map((id) => probeBroker(engine, admin, id)))
+  const reports = await Promise.all(running.map((id) => probeBroker(engine, admin, id, onSkipped)))
   const responding = reports.filter(({ directories }) => !(directories instanceof KafkaError))
   const problems = await quorumProblems(
     admin,
@@ -153,12 +155,21 @@ interface BrokerProbe extends QuorumProbe {
   readonly directories: readonly LogDirectory[] | KafkaError
 }
 
-async function probeBroker(engine: Engine, admin: Admin, id: number): Promise<BrokerProbe> {
+async function probeBroker(engine: Engine, admin: Admin, id: number, onSkipped?: OnSkipped): Promise<BrokerProbe> {
+  const skipIfUnavailable =
+    (check: string) =>
+    (error: unknown): null => {
+      if (onSkipped === undefined || !isUnavailableApi(error)) throw error
+      onSkipped(check, error.code)
+      return null
+    }
+  // Either error comes from a broker that responds: it has denied the request, or listed its API versions.
   const [directories, probe] = await Promise.all([
-    admin.cluster.logDirectories(id, PROBE_OPTIONS).catch(asProblem),
-    probeQuorum(engine, id),
+    admin.cluster.logDirectories(id, PROBE_OPTIONS).catch(skipIfUnavailable('disks')).catch(asProblem),
+    probeQuorum(engine, id).catch(skipIfUnavailable('controllers')),
   ])
-  return { ...probe, directories }
+  if (probe?.quorum === null) onSkipped?.('controllers', 'UNSUPPORTED_VERSION')
+  return { id, quorum: probe?.quorum ?? null, directories: directories ?? [] }
 }
 
 /** Describes the quorum through one broker. Throws CLUSTER_AUTHORIZATION_FAILED. */

@@ -172,7 +172,15 @@ export class RegistryClient {
     const { url } = this.#connection
     const sent = body === undefined ? undefined : JSON.stringify(body)
     const { status, body: text } = await this.#connection.request(method, path, sent).catch((error: unknown) => {
-      const { cause } = error as { readonly cause?: { readonly code?: string } }
+      const { cause, retriable } = error as {
+        readonly cause?: { readonly code?: string }
+        readonly retriable?: boolean
+      }
+      // The token provider has failed permanently, which is equivalent to a rejected login.
+      if (retriable === false) {
+        const message = `there is no token for the schema registry at ${url}: ${(error as Error).message}`
+        throw new SchemaError('REGISTRY_FAILED', message, 401, false)
+      }
       throw new SchemaError(
         'REGISTRY_FAILED',
         `the schema registry at ${url} does not respond (${cause?.code ?? String(error)})`,

@@ -43,6 +43,7 @@ export const IGNORE_STORED_SECURITY = 'ottla.ignore.stored.security.configs'
 const SEARCH_LIMIT_KEY = 'ottla.console.search.bytes.per.second'
 const TRUSTED_PROXIES_KEY = 'ottla.http.trusted.proxies'
 const DISK_TIMEOUT_KEY = 'ottla.disk.timeout.ms'
+export const MIRROR_TRUSTED_FILES_KEY = 'ottla.mirror.trusted.files'
 const AUDIT_INTERVAL_KEY = 'ottla.audit.interval.ms'
 const SCRUB_LIMIT_KEY = 'ottla.scrub.bytes.per.second'
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
@@ -57,6 +58,7 @@ const OTTLA_KEYS: ReadonlySet<string> = new Set([
   PROTECT_CONTROL_KEY,
   CONTROL_TOPICS_KEY,
   CONTROL_GROUPS_KEY,
+  MIRROR_TRUSTED_FILES_KEY,
   IGNORE_STORED_SECURITY,
   TRUSTED_PROXIES_KEY,
   DISK_TIMEOUT_KEY,

@@ -2,12 +2,13 @@
 import { type Clock, formatAddress, type Logger, parseProperties, silentLogger } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { Kafka, type KafkaOptions } from '@ottla/client'
-import { kafkaOptionsOf } from '@ottla/client/internal'
+import { kafkaOptionsOf, type LoginContext, namesBrokers } from '@ottla/client/internal'
 import { NodeNetwork, nodeCryptography } from '@ottla/io-node'
 import { readConfigFile, redactResolvedValues, resolveUntrustedReferences } from '@ottla/io-node/config-providers'
 import type { BrokerConfig } from '@ottla/metadata'
 import { BrokerMirrors } from '@ottla/mirror'
 import type { MirrorLink } from '@ottla/protocol'
+import { MIRROR_TRUSTED_FILES_KEY } from '../config/settings.ts'
 import type { NodeContext } from '../lifecycle/context.ts'
 import { authorizerSettings } from '../security/authorizer.ts'
 
@@ -30,7 +31,7 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
     world: { ...world, network: toBrokers!.network },
   })
   const connect = async (link: MirrorLink): Promise<Kafka> => {
-    const source = await sourceOptions(link, options.config)
+    const source = await sourceOptions(link, options.config, logger)
     const secure = typeof source.tls === 'object' ? new NodeNetwork({ tls: source.tls }) : network
     return new Kafka({ ...common, ...source, world: { ...world, network: secure } })
   }
@@ -63,7 +64,11 @@ function ownAddresses({ metadata, config }: Broker): string[] {
 }
 
 /** Errors must not quote the file until its `bootstrap.servers` is known to match this source. */
-async function sourceOptions({ from, configFile }: MirrorLink, config: BrokerConfig): Promise<KafkaOptions> {
+async function sourceOptions(
+  { from, configFile }: MirrorLink,
+  config: BrokerConfig,
+  logger: Logger,
+): Promise<KafkaOptions> {
   const brokers = from.split(',')
   if (configFile === undefined) return { brokers }
   const content = await readConfigFile(configFile).catch((error: NodeJS.ErrnoException) => {
@@ -72,16 +77,31 @@ async function sourceOptions({ from, configFile }: MirrorLink, config: BrokerCon
   // A client can put arbitrary lines into a log segment by producing them.
   if (content.includes('\0')) throw new Error(`${configFile} is not a text file`)
   const properties = parseProperties(content)
-  const allowed = (properties.get('bootstrap.servers') ?? '').split(',').map((address) => address.trim())
-  if (!brokers.every((address) => allowed.includes(address))) {
+  if (!namesBrokers(properties, brokers)) {
     throw new Error(
       `${configFile} must have the line bootstrap.servers=${from}, so that its credentials are sent only to that cluster`,
     )
   }
   // A client chooses the file, so the providers that the file itself declares do not count.
   const resolved = await resolveUntrustedReferences(properties, config.properties, 'the settings of the broker')
-  const options = await kafkaOptionsOf(resolved, readConfigFile).catch((error: Error) => {
+  const options = await kafkaOptionsOf(resolved, {
+    loginPolicy: loginPolicyOf(configFile, config),
+    mskSigner: () => import('@ottla/object-store/msk-signer'),
+    onWarning: (warning) => logger.log('warn', 'a setting has no effect', { configFile, warning }),
+  }).catch((error: Error) => {
     throw new Error(redactResolvedValues(error.message, properties, resolved))
   })
   return { ...options, brokers }
+}
+
+/**
+ * A client chooses the file, and may have influenced its content, as with a log file. Only files that the operator has
+ * listed may make the broker send HTTP requests or use its AWS identity (compare CVE-2025-27817).
+ */
+function loginPolicyOf(configFile: string, config: BrokerConfig): LoginContext['loginPolicy'] {
+  const trusted = config.properties.get(MIRROR_TRUSTED_FILES_KEY)?.split(',') ?? []
+  if (trusted.some((path) => path.trim() === configFile)) return 'trusted'
+  return () => {
+    throw new Error(`to use OAuth or MSK IAM, add ${configFile} to ${MIRROR_TRUSTED_FILES_KEY} on each broker`)
+  }
 }

@@ -3,11 +3,9 @@ import type { X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { createSecureContext, type SecureContextOptions, type SecureVersion, TLSSocket } from 'node:tls'
+import { parseKeyStore, parseTrustStore, pemBlocks } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { cipherList } from './cipher-suites.ts'
-import { isJks, readJks } from './jks.ts'
-import { pemBlocks } from './pem.ts'
-import { pkcs12Certificates } from './pkcs12-certificates.ts'
 
 const TLS_VERSIONS: readonly string[] = ['TLSv1.2', 'TLSv1.3']
 const MAX_STORE_BYTES = 16 * 1024 * 1024
@@ -79,24 +77,9 @@ function keyStore(config: BrokerConfig, listener: string): SecureContextOptions 
       `listener ${listener} uses TLS but has no certificate: set ssl.keystore.type=PEM and ssl.keystore.location to a file with the private key and the certificate`,
     )
   }
-  const bytes = readStore(file, 'ssl.keystore.location')
-  const password = text('ssl.keystore.password') ?? ''
-  if (isDer(bytes)) return { pfx: bytes, passphrase: password }
-  if (isJks(bytes)) {
-    const contents = readJks(bytes, password, passphrase ?? password)
-    if (contents === null) {
-      throw new ConfigError(`${file} cannot be decrypted: check ssl.keystore.password and ssl.key.password`)
-    }
-    if (contents.identity === null) throw new ConfigError(`${file} has no private key`)
-    return { cert: contents.identity.certificates, key: contents.identity.key }
-  }
-  const pem = bytes.toString('latin1')
-  const cert = pemBlocks(pem, /CERTIFICATE/)
-  const privateKey = pemBlocks(pem, /PRIVATE KEY/)
-  if (cert === '' || privateKey === '') {
-    throw new ConfigError(`${file} needs a private key and a certificate in PEM format`)
-  }
-  return { cert, key: privateKey, ...secret }
+  const identity = parseKeyStore(readStore(file, 'ssl.keystore.location'), text('ssl.keystore.password'), passphrase)
+  if (typeof identity === 'string') throw new ConfigError(`${file} ${identity}`)
+  return identity
 }
 
 function trustStore(config: BrokerConfig, listener: string): SecureContextOptions {
@@ -106,12 +89,8 @@ function trustStore(config: BrokerConfig, listener: string): SecureContextOption
   if (file === undefined) return {}
   const bytes = readStore(file, 'ssl.truststore.location')
   const password = textOf(config, listener, 'ssl.truststore.password')
-  const ca = isJks(bytes)
-    ? readJks(bytes, password ?? null, '')?.trusted
-    : isDer(bytes)
-      ? pkcs12Certificates(bytes, password ?? '')
-      : pemBlocks(bytes.toString('latin1'), /CERTIFICATE/)
-  if (ca !== null && ca !== undefined && ca !== '') return { ca }
+  const ca = parseTrustStore(bytes, password)
+  if (ca !== null) return { ca }
   throw new ConfigError(
     `${file}: no trusted certificates found: check ssl.truststore.password, or write them with \`keytool -list -rfc -keystore ${file} > ca.pem\`, then set ssl.truststore.type=PEM and ssl.truststore.location=ca.pem`,
   )
@@ -136,11 +115,6 @@ function readStore(file: string, key: string): Buffer {
     throw new ConfigError(`${key}: cannot read ${file}: ${(error as NodeJS.ErrnoException).code}`)
   }
   throw new ConfigError(`${key}: ${file} is not a regular file of at most ${MAX_STORE_BYTES} bytes`)
-}
-
-/** True for PKCS12. Like Java, this looks at the file and not at `ssl.keystore.type`. */
-function isDer(bytes: Buffer): boolean {
-  return bytes[0] === 0x30
 }
 
 function textOf(config: BrokerConfig, listener: string, key: string): string | undefined {

@@ -1,9 +1,9 @@
 /** Validates new certificates before they replace working ones. */
 import { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
+import { pkcs12Certificates } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { certificateOf } from './key-stores.ts'
-import { pkcs12Certificates } from './pkcs12-certificates.ts'
 
 /** Throws ConfigError if clients or nodes that accept the old certificate would reject the new one (KIP-978). */
 export function checkReplacement(

@@ -94,9 +94,15 @@ export async function saslExchange(
       return
     }
     case 'oauthbearer': {
-      const refusal = await send(bearerMessage(await options.token()))
-      // The broker sends the reason first, and fails the exchange only after this acknowledgement.
-      if (refusal.length > 0) await send(Buffer.of(1))
+      const token = await options.token()
+      try {
+        const refusal = await send(bearerMessage(token))
+        // The broker sends the reason first, and fails the exchange only after this acknowledgement.
+        if (refusal.length > 0) await send(Buffer.of(1))
+      } catch (error) {
+        if (error instanceof AuthenticationError) token.onRejected?.()
+        throw error
+      }
       return
     }
     case 'custom':

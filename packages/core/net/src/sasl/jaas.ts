@@ -28,7 +28,7 @@ export function parseJaas(text: string): ReadonlyMap<string, string> | null {
 const BUILT_IN_MODULE =
   /^(?:(?:[\w.]+\.)?org\.apache\.kafka\.common\.security\.\w+\.)?(?:Plain|Scram|OAuthBearer)LoginModule$/
 const SUPPORTED_OPTION = /^(?:username|password|user_.*|tokenauth)$/
-/** Options for Kerberos and for obtaining an OAuth token. Selecting either kind of login is an error of its own. */
+/** Options for Kerberos and for obtaining an OAuth token, which do not affect brokers or password logins. */
 const UNUSED_OPTION = /^(?:serviceName|debug|clientId|clientSecret|scope|extension_.*|unsecuredLogin.*)$/
 const OPTION_DEFAULTS: ReadonlyMap<string, string> = new Map([
   ['unsecuredValidatorPrincipalClaimName', 'sub'],
@@ -43,15 +43,20 @@ const OPTION_DEFAULTS: ReadonlyMap<string, string> = new Map([
 export function unsupportedJaas(text: string): string | null {
   const options = parseJaas(text)
   if (options === null) return null
-  const [loginModule = ''] = text.trim().split(/\s/, 1)
-  if (!BUILT_IN_MODULE.test(loginModule)) {
-    return `names the login module ${loginModule}, which Ottla cannot run: use Apache Kafka's own module for the mechanism.`
-  }
+  const moduleProblem = unsupportedLoginModule(text)
+  if (moduleProblem !== null) return moduleProblem
   for (const [name, value] of options) {
     if (SUPPORTED_OPTION.test(name) || UNUSED_OPTION.test(name) || OPTION_DEFAULTS.get(name) === value) continue
     return `has the option ${name}, which Ottla would ignore: correct or remove it.`
   }
   return null
+}
+
+/** Like `unsupportedJaas`, for only the login module of a well-formed entry. */
+export function unsupportedLoginModule(text: string): string | null {
+  const [loginModule = ''] = text.trim().split(/\s/, 1)
+  if (BUILT_IN_MODULE.test(loginModule)) return null
+  return `names the login module ${loginModule}, which Ottla cannot run: use Apache Kafka's own module for the mechanism.`
 }
 
 /** The SCRAM option for an entry with `tokenauth=true`, whose credentials are those of a delegation token (KIP-48). */

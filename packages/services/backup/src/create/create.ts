@@ -160,7 +160,7 @@ async function readAcls(kafka: Kafka): Promise<Run['acls']> {
   try {
     return await kafka.admin().acls.list()
   } catch (error) {
-    if (hasCode(error, 'SECURITY_DISABLED')) return []
+    if (hasCode(error, 'SECURITY_DISABLED') || hasCode(error, 'UNSUPPORTED_VERSION')) return []
     if (!hasCode(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
     throw new BackupError('this user may not read the ACLs. Allow DESCRIBE on the cluster, or add --no-acls')
   }

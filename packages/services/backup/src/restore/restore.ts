@@ -126,7 +126,7 @@ async function checkAuthorizer(kafka: Kafka): Promise<void> {
   try {
     await kafka.admin().acls.list()
   } catch (error) {
-    if (!hasCode(error, 'SECURITY_DISABLED')) throw error
+    if (!hasCode(error, 'SECURITY_DISABLED') && !hasCode(error, 'UNSUPPORTED_VERSION')) throw error
     throw new BackupError(
       'the backup has ACLs, but this cluster has no authorizer. Set authorizer.class.name, or add --no-acls',
     )

@@ -1,6 +1,7 @@
 /** Finds the converters for a topic: from its last records, its source connector, or its subject in the registry. */
 
 import { isUtf8 } from 'node:buffer'
+import type { RegistryConnection } from '@ottla/base'
 import { parseJson } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
@@ -18,7 +19,10 @@ type Part = 'key' | 'value'
 export interface Sources {
   /** A client for the cluster of the worker. null if there is none. */
   readonly kafka: Kafka | null
+  /** The URL for the converters' settings. */
   readonly registryUrl: string
+  /** For looking up schemas with the user's own credentials. Default: a connection to `registryUrl`. */
+  readonly registry?: RegistryConnection
   /** The settings of the connectors that the worker has. */
   readonly connectors: readonly Props[]
 }
@@ -33,13 +37,11 @@ const BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
 }
 
 /** Resolves to null if the format cannot be detected. Throws a ConfigError if no converter supports the values. */
-export async function formatOf(
-  topic: string,
-  { kafka, registryUrl, connectors }: Sources,
-): Promise<TopicFormat | null> {
+export async function formatOf(topic: string, sources: Sources): Promise<TopicFormat | null> {
+  const { kafka, connectors } = sources
   const records = kafka === null ? [] : await lastRecords(kafka, topic)
-  if (records.length > 0) return await formatFromRecords(records, registryUrl)
-  return formatFromSource(topic, connectors) ?? (await formatFromSubject(topic, registryUrl))
+  if (records.length > 0) return await formatFromRecords(records, sources)
+  return formatFromSource(topic, connectors) ?? (await formatFromSubject(topic, sources))
 }
 
 /** Some of the last records of each partition, without tombstones. */
@@ -62,15 +64,15 @@ async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[
   return found
 }
 
-async function formatFromRecords(records: readonly ConsumerRecord[], registryUrl: string): Promise<TopicFormat> {
+async function formatFromRecords(records: readonly ConsumerRecord[], sources: Sources): Promise<TopicFormat> {
   const { topic } = records[0]!
-  const value = await converterFor('value', records, registryUrl)
+  const value = await converterFor('value', records, sources)
   if (value === null) {
     throw new ConfigError(
       `the values of ${topic} are not strings, and the registry does not have their schema. Name the registry with --registry URL, or add value.converter=CLASS`,
     )
   }
-  const key = (await converterFor('key', records, registryUrl)) ?? { 'key.converter': STRING_CONVERTER }
+  const key = (await converterFor('key', records, sources)) ?? { 'key.converter': STRING_CONVERTER }
   const read = async (part: Part, settings: Props): Promise<Data[]> => {
     const converter = converterOf(settings[`${part}.converter`]!, `${part}.converter`, settings)
     return await Promise.all(
@@ -83,17 +85,15 @@ async function formatFromRecords(records: readonly ConsumerRecord[], registryUrl
 }
 
 /** null if the bytes are not strings, and have no known schema. */
-async function converterFor(
-  part: Part,
-  records: readonly ConsumerRecord[],
-  registryUrl: string,
-): Promise<Props | null> {
+async function converterFor(part: Part, records: readonly ConsumerRecord[], sources: Sources): Promise<Props | null> {
   const present = records.filter((record) => record[part] !== null)
   const last = present.at(-1)
   if (last === undefined) return { [`${part}.converter`]: STRING_CONVERTER }
   const named = namedSchema(last[part]!, last.headers[headerName(part)])
   if (named !== null) {
-    const decoder = new RecordDecoder(new RegistryClient(registryUrl), { monotonic: () => performance.now() })
+    const decoder = new RecordDecoder(new RegistryClient(sources.registry ?? sources.registryUrl), {
+      monotonic: () => performance.now(),
+    })
     const known = await decoder.lookup(named)
     const { kind } = await decoder.decodeWith(known, named, {
       topic: last.topic,
@@ -101,7 +101,7 @@ async function converterFor(
       keepsCiphertext: true,
       read: decodeValue,
     })
-    return known instanceof Error || kind === 'plain' ? null : withRegistry(part, known.schemaType, registryUrl)
+    return known instanceof Error || kind === 'plain' ? null : withRegistry(part, known.schemaType, sources.registryUrl)
   }
   if (!present.every((record) => isUtf8(record[part]!))) return null
   const objects = present.map((record) => parseObject(record[part]!.toString()))
@@ -150,10 +150,12 @@ function formatFromSource(topic: string, connectors: readonly Props[]): TopicFor
   return { key: settings('key'), value: settings('value'), hasChanges, keyFields: 'primary key', isKeyPrimitive: false }
 }
 
-async function formatFromSubject(topic: string, registryUrl: string): Promise<TopicFormat | null> {
+async function formatFromSubject(topic: string, sources: Sources): Promise<TopicFormat | null> {
   const converter = async (part: Part): Promise<Props | null> => {
-    const known = await new RegistryClient(registryUrl).byVersion(`${topic}-${part}`, 'latest').catch(() => null)
-    return known && withRegistry(part, known.schemaType, registryUrl)
+    const known = await new RegistryClient(sources.registry ?? sources.registryUrl)
+      .byVersion(`${topic}-${part}`, 'latest')
+      .catch(() => null)
+    return known && withRegistry(part, known.schemaType, sources.registryUrl)
   }
   const value = await converter('value')
   if (value === null) return null

@@ -10,6 +10,7 @@ import { keyOf, OffsetSyncs } from '../connectors/mirror/offset-syncs.ts'
 import { findResumption, logOf } from '../connectors/mirror/resume.ts'
 import { copyConfig } from '../connectors/mirror/settings.ts'
 import { cappedTimeout } from '../timers.ts'
+import { withLoginGrants } from '../worker/login-policy.ts'
 import type { Flow } from './flows.ts'
 
 /** The records that a flow has yet to copy. Counts are offset differences, so they include transaction markers. */
@@ -51,7 +52,11 @@ interface Partition extends TopicPartition {
   readonly rate: number
 }
 
-export async function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal): Promise<Backlog> {
+export function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal): Promise<Backlog> {
+  return withLoginGrants('trusted', () => measureBacklog(flow, logger, signal))
+}
+
+async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): Promise<Backlog> {
   const config = readConfig(copyConfig, flow.connectors)
   if (!config['emit.offset-syncs.enabled']) throw new Error('the lag is unknown, because offset syncs are off')
   await using clusters = new Clusters({ config, props: flow.connectors, logger, signal })

@@ -7,6 +7,7 @@ import { resolveFileProps } from '../config/references.ts'
 import { connectionOf } from '../connectors/mirror/clusters.ts'
 import { ConfigError } from '../errors.ts'
 import { checkConnectorConfig, checkWorkerConfig } from '../worker/check-config.ts'
+import { withLoginGrants } from '../worker/login-policy.ts'
 import { workerConfig } from '../worker/settings.ts'
 import { taskConfigsOf } from '../worker/task-configs.ts'
 import { type Backlog, backlogOf } from './backlog.ts'
@@ -43,7 +44,7 @@ export async function startMirrorMaker(
   const resolved = await resolveFileProps(properties)
   const flows = parseFlows(resolved, options.clusters)
   for (const warning of unusedSettings(resolved)) logger.log('warn', 'a setting has no effect', { warning })
-  const targets = await Promise.all(flows.map((flow) => validateFlow(flow)))
+  const targets = await Promise.all(flows.map((flow) => withLoginGrants('trusted', () => validateFlow(flow))))
   const stopping = new AbortController()
   const { signal } = stopping
   const running = flows.map((flow, at) => new RunningFlow(flow, targets[at]!, logger, signal))

@@ -71,6 +71,7 @@ export class RunningFlow {
       plugins: new Plugins(),
       address: `${hostname()}:${process.pid % 65_536}`,
       restartsTasks: true,
+      trustsLogins: true,
       resolve: async (stored) => withSecrets(flow, stored),
     }).finally(() => signal.removeEventListener('abort', giveUp))
     try {

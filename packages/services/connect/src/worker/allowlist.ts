@@ -12,6 +12,7 @@ import { Socket } from 'node:net'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import type { Network } from '@ottla/base'
 import { ConfigError } from '../errors.ts'
+import { type LoginGrants, withLoginGrants } from './login-policy.ts'
 import type { WorkerConfig } from './settings.ts'
 
 const PATHS_CONFIG = 'ottla.connector.allowed.paths'
@@ -26,16 +27,18 @@ interface Scope {
   readonly refused: AbortController
 }
 
-const scopes = new AsyncLocalStorage<Scope>()
+const scopes = new AsyncLocalStorage<Scope | undefined>()
 let isGuarded = false
 /** True while the client of the worker opens a connection to a broker. */
 let isExempt = false
 
 export class Allowlist {
   readonly #limits: Omit<Scope, 'refused'>
+  readonly #logins: LoginGrants
 
   /** With authentication, a missing setting allows nothing. `brokers` is the network of the worker's own client. */
-  constructor(config: WorkerConfig, hasAuthentication: boolean, brokers: Network) {
+  constructor(config: WorkerConfig, hasAuthentication: boolean, brokers: Network, trustsLogins = false) {
+    this.#logins = trustsLogins ? 'trusted' : config
     const defaultValue = hasAuthentication ? [] : null
     const addresses = (config[ADDRESSES_CONFIG] ?? defaultValue)?.map(parseAddress) ?? null
     this.#limits = { paths: config[PATHS_CONFIG] ?? defaultValue, addresses }
@@ -51,9 +54,16 @@ export class Allowlist {
   async run<T>(work: (refused: AbortSignal) => Promise<T>): Promise<T> {
     const refused = new AbortController()
     const isLimited = this.#limits.paths !== null || this.#limits.addresses !== null
-    const done = isLimited ? scopes.run({ ...this.#limits, refused }, work, refused.signal) : work(refused.signal)
+    const done = withLoginGrants(this.#logins, () =>
+      isLimited ? scopes.run({ ...this.#limits, refused }, work, refused.signal) : work(refused.signal),
+    )
     return await done.finally(() => refused.signal.throwIfAborted())
   }
+}
+
+/** Runs the worker's own code without the restrictions of the connector that calls it. */
+export function outsideAllowlist<T>(work: () => T): T {
+  return scopes.getStore() === undefined ? work() : scopes.run(undefined, work)
 }
 
 /** Returns the path that the running connector must open instead of `path`. Throws a ConfigError. */

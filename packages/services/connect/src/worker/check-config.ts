@@ -8,7 +8,7 @@ import { type Problem, validateSinkTopics } from './connector-config.ts'
 import { CONVERTERS, checkSections, clientSections, converterSections, sectionsOf } from './sections.ts'
 import { otherWorkerSettings, workerConfig } from './settings.ts'
 import type { WorkerContext } from './task.ts'
-import { validateClientSettings, validateOverrides } from './task-clients.ts'
+import { validateClientSettings, validateOverrides, workerSettingsOf } from './task-clients.ts'
 
 const KAFKA_CLIENT_PREFIX = /^(producer|consumer|admin|source|target)\./
 
@@ -31,7 +31,7 @@ export function checkWorkerConfig(host: WorkerContext): readonly string[] {
   const { errors, warnings } = checkSections([own, ...converterSections(props), ...clientSections('', props)], props)
   const clientProblems = ROLES.flatMap((role) => {
     readConfig(clients[role].config, withPrefix(props, `${role}.`))
-    const problems = validateClientSettings(host, withPrefix(workerProps, `${role}.`))
+    const problems = validateClientSettings(host, workerSettingsOf(workerProps, role))
     return problems.map(([name, message]): Problem => [`${role}.${name}`, message])
   })
   return throwIfInvalid({

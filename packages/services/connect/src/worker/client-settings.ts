@@ -110,7 +110,6 @@ export const TUNING: OtherSettings = noEffect('The client chooses buffers, retri
   'bootstrap.resolve.timeout.ms',
   'send.buffer.bytes',
   'receive.buffer.bytes',
-  'connections.max.idle.ms',
   'socket.connection.setup.*',
   'reconnect.backoff.*',
   'retries',
@@ -128,6 +127,7 @@ const BYTES = 'org.apache.kafka.common.serialization.ByteArray'
 function client(role: Role, config: ConfigDef, others: readonly OtherSettings[]): Plugin {
   const shared = [
     TUNING,
+    noEffect("The worker's own setting applies.", ['connections.max.idle.ms']),
     refused('The worker runs no Java classes.', ['security.providers']),
     noEffect('The worker runs no interceptors.', ['confluent.monitoring.interceptor.*']),
     noEffect('The providers of the worker resolve references.', ['config.providers']),

@@ -43,6 +43,9 @@ export interface WorkerConfig {
   readonly 'ottla.trust.group.members': boolean
   readonly 'ottla.connector.allowed.paths': readonly string[] | null
   readonly 'ottla.connector.allowed.addresses': readonly string[] | null
+  readonly 'ottla.connector.allowed.token.urls': readonly string[]
+  readonly 'ottla.connector.allowed.iam.brokers': readonly string[]
+  readonly 'ottla.connector.allowed.iam.identities': readonly string[]
 }
 
 export const workerConfig: ConfigDefOf<WorkerConfig> = {
@@ -104,6 +107,17 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     'Where connectors may connect: HOST, HOST:PORT, *.DOMAIN or *. Default: nowhere with authentication, otherwise *.',
     { default: null },
   ),
+  'ottla.connector.allowed.token.urls': list('The exact OAuth token endpoints that mirror connectors may use.', {
+    default: [],
+  }),
+  'ottla.connector.allowed.iam.brokers': list(
+    'The bootstrap servers, as HOST:PORT, at which mirror connectors may log in with MSK IAM.',
+    { default: [] },
+  ),
+  'ottla.connector.allowed.iam.identities': list(
+    "The AWS identities for those logins: `default` for the worker's own, `profile:NAME`, or a role's ARN.",
+    { default: ['default'] },
+  ),
 }
 
 export const otherWorkerSettings: readonly OtherSettings[] = [
@@ -114,6 +128,8 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
     'ssl.*',
     'client.id',
     'request.timeout.ms',
+    'connections.max.idle.ms',
+    'https.ca.*',
   ]),
   implemented('The address of the REST API, and the name of the worker.', [
     'listeners',

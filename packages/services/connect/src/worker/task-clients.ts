@@ -16,6 +16,7 @@ import type { Problem } from './connector-config.ts'
 import type { WorkerContext } from './task.ts'
 
 const POLICY_CONFIG = 'connector.client.config.override.policy'
+const TOKEN_MECHANISM = /^(oauthbearer|aws_msk_iam)$/i
 const PRINCIPAL_SETTINGS = ['security.protocol', 'sasl.mechanism', 'sasl.jaas.config']
 
 export class TaskClients {
@@ -85,7 +86,16 @@ export function groupOf(host: WorkerContext, props: Props): string {
 }
 
 function settingsOf({ workerProps }: WorkerContext, props: Props, role: Role): Props {
-  return { ...withPrefix(workerProps, `${role}.`), ...withPrefix(props, `${role}.override.`) }
+  return { ...workerSettingsOf(workerProps, role), ...withPrefix(props, `${role}.override.`) }
+}
+
+/** The worker's settings for a role. Copies of its own login are omitted, so that tasks share the worker's tokens. */
+export function workerSettingsOf(workerProps: Props, role: Role): Props {
+  const settings = Object.entries(withPrefix(workerProps, `${role}.`))
+  const login = settings.filter(([name]) => name.startsWith('sasl.'))
+  const isCopy = login.every(([name, value]) => workerProps[name] === value)
+  const usesTokens = TOKEN_MECHANISM.test(workerProps['sasl.mechanism']?.trim() ?? '')
+  return Object.fromEntries(isCopy && usesTokens ? settings.filter((entry) => !login.includes(entry)) : settings)
 }
 
 export function optionsOf(config: Readonly<Record<string, ClientKey>>, settings: Props): object {
@@ -110,6 +120,9 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
     throw new ConfigError("Per-task credentials require the worker's security.protocol to use SASL")
   }
   const mechanism = (settings['sasl.mechanism'] ?? workerProps['sasl.mechanism'] ?? 'PLAIN').trim().toLowerCase()
+  if (TOKEN_MECHANISM.test(mechanism)) {
+    throw new ConfigError('Per-task credentials also require sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512')
+  }
   return { mechanism: mechanism as 'plain', username, password, ...delegationTokenOption(options) }
 }
 

@@ -36,6 +36,8 @@ export interface WorkerOptions {
   readonly runsConnectors?: boolean
   /** Whether failed tasks restart after a backoff. Default: false, as in Apache Kafka. */
   readonly restartsTasks?: boolean
+  /** Allows connectors any Kafka login. Only safe if `resolve` takes all connection settings from a local file. */
+  readonly trustsLogins?: boolean
   /**
    * Whether users must authenticate. If so, the worker authenticates peers and restricts connectors. Default: false.
    */
@@ -135,7 +137,12 @@ export class Worker {
     const cluster = { kafka, worker: config, workerProps: props }
     for (const warning of checkWorkerConfig(cluster))
       logger.log('warn', 'a setting of the worker has no effect', { warning })
-    const allowlist = new Allowlist(config, options.hasAuthentication ?? false, kafka.engine.world.network)
+    const allowlist = new Allowlist(
+      config,
+      options.hasAuthentication ?? false,
+      kafka.engine.world.network,
+      options.trustsLogins,
+    )
     let worker: Worker | null = null
     const [configs, offsets, statuses] = await Promise.all([
       ConfigStore.open(cluster, (request) => worker?.changed(request)),

@@ -1,6 +1,6 @@
 import { formatAddress } from '@ottla/base'
 import { KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
-import { isCaughtUp } from '@ottla/client/internal'
+import { isCaughtUp, isUnavailableApi } from '@ottla/client/internal'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
@@ -52,7 +52,7 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
 
 /** The cluster is too old, or the user is not authorized. The rest of the page is still useful. */
 export function nullIfUnavailable(error: unknown): null {
-  if (error instanceof KafkaError && /UNSUPPORTED_VERSION|AUTHORIZATION_FAILED/.test(error.code)) return null
+  if (isUnavailableApi(error)) return null
   throw error
 }
 

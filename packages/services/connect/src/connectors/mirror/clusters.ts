@@ -1,40 +1,42 @@
 /** The connections of a connector to its source and its target. */
-import { readFile } from 'node:fs/promises'
 import { type Logger, settledWithin } from '@ottla/base'
 import { type Admin, type FetchOptions, Kafka, KafkaError, type KafkaOptions, type Producer } from '@ottla/client'
 import { kafkaOptionsOf } from '@ottla/client/internal'
 import { type Props, withPrefix } from '../../config/read.ts'
 import { ConfigError } from '../../errors.ts'
-import { allowedPath } from '../../worker/allowlist.ts'
+import { allowedPath, outsideAllowlist } from '../../worker/allowlist.ts'
 import { consumerConfig, producerConfig, ROLES, type Role } from '../../worker/client-settings.ts'
+import { currentLoginPolicy } from '../../worker/login-policy.ts'
 import { optionsOf } from '../../worker/task-clients.ts'
 import { type FlowConfig, GROUP_SETTINGS } from './settings.ts'
 
 export type Side = 'source' | 'target'
 
-const CONNECTION = /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms)$/
+const CONNECTION =
+  /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms|connections\.max\.idle\.ms)$/
 const CLOSE_TIMEOUT_MS = 2000
 
 /** Extracts the connection options from client settings. Throws a ConfigError. */
 export async function connectionOf(settings: Props): Promise<KafkaOptions> {
   const given = new Map(Object.entries(settings).filter(([name]) => CONNECTION.test(name)))
-  // In Java clients, an empty value disables host name verification.
-  if (given.get('ssl.endpoint.identification.algorithm') === '')
-    given.set('ssl.endpoint.identification.algorithm', 'none')
-  given.set('bootstrap.servers', (given.get('bootstrap.servers') ?? '').replaceAll(/\s/g, ''))
   // Top-level settings of a multi-cluster file may apply to only some clusters.
   const protocol = (given.get('security.protocol') ?? '').toLowerCase()
   for (const name of given.keys()) {
     const [, layer] = /^(sasl|ssl)\./.exec(name) ?? []
     if (layer !== undefined && !protocol.includes(layer)) given.delete(name)
   }
-  const versions = given.get('ssl.enabled.protocols') ?? 'TLSv1.2'
-  given.delete('ssl.enabled.protocols')
-  for (const [name, path] of given) if (name.endsWith('.location') && path !== '') given.set(name, allowedPath(path))
+  for (const [name, path] of given) {
+    if (!name.endsWith('.location') || path.trim() === '') continue
+    const allowed = allowedPath(path.trim())
+    // Property values are trimmed, which would turn this into a path that has not been checked.
+    if (allowed !== allowed.trim()) throw new ConfigError(`${name} must not name a file that ends in whitespace`)
+    given.set(name, allowed)
+  }
   try {
-    const options = await kafkaOptionsOf(given, (path) => readFile(path, 'latin1'))
-    if (typeof options.tls !== 'object' || versions.includes('TLSv1.2')) return options
-    return { ...options, tls: { ...options.tls, minVersion: 'TLSv1.3' } }
+    const context = { loginPolicy: currentLoginPolicy(), mskSigner: () => import('@ottla/object-store/msk-signer') }
+    // The login policy governs token requests. Otherwise, IAM would require opening the instance metadata service to
+    // every connector.
+    return await outsideAllowlist(() => kafkaOptionsOf(given, context))
   } catch (error) {
     throw new ConfigError((error as Error).message)
   }

@@ -160,7 +160,15 @@ export const heartbeatConfig: ConfigDefOf<HeartbeatConfig> = {
   'heartbeats.topic.replication.factor': replicas('their topic', 3),
 }
 
-const CONNECTION = ['bootstrap.servers', 'security.protocol', 'client.id', 'request.timeout.ms', 'sasl.*', 'ssl.*']
+const CONNECTION = [
+  'bootstrap.servers',
+  'security.protocol',
+  'client.id',
+  'request.timeout.ms',
+  'connections.max.idle.ms',
+  'sasl.*',
+  'ssl.*',
+]
 const CLIENT_CONFIGS = { producer: producerConfig, consumer: consumerConfig, admin: {} }
 /** The consumers of the connectors are in no group, and create no topics. */
 export const GROUP_SETTINGS: RegExp = /^(group|partition|max\.poll|session|heartbeat|allow)\./
@@ -192,7 +200,7 @@ const onlyDefault = (name: string, defaultValue: string): OtherSettings =>
 /** The three connectors accept the settings of each other, because one file configures all of them. */
 export const otherMirrorSettings: readonly OtherSettings[] = [
   implemented(
-    'The connections, with PEM files, and PLAIN or SCRAM. Without its brokers, the target is the cluster of the worker.',
+    'The connections. OAuth and MSK IAM need [permission](managed-kafka.md#mirrors-and-connectors). Without its brokers, the target is the cluster of the worker.',
     ['source', 'target'].flatMap((side) => CONNECTION.map((name) => `${side}.cluster.${name}`)),
   ),
   ...clientSettings,

@@ -1,0 +1,80 @@
+/** The `ssl.*` client properties. */
+import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
+import { readConfigBytes } from '@ottla/io-node/config-providers'
+import { keyMaterialProblem, parseKeyStore, parseTrustStore, pemBlocks } from '@ottla/io-node/key-stores'
+import { invalid, type PropertyReader } from './reader.ts'
+
+const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
+/** A store's content determines its type. The other two are customary, and have no effect on the handshake here. */
+const UNUSED = ['ssl.truststore.type', 'ssl.keystore.type', 'ssl.protocol', 'ssl.client.auth']
+const LEGACY_PKCS12 = 'A PKCS12 file with legacy RC2 encryption must be converted with `openssl pkcs12 -legacy`'
+
+export async function tlsOf(properties: PropertyReader): Promise<TlsOptions> {
+  for (const name of UNUSED) properties.take(name)
+  const ca = await trustedCertificates(properties)
+  const identity = await clientIdentity(properties)
+  const problem = (identity.pfx ?? identity.key) === undefined ? null : keyMaterialProblem(identity)
+  if (problem !== null) {
+    const advice = `check ssl.keystore.password and ssl.key.password. ${LEGACY_PKCS12}`
+    throw invalid(`the client certificate cannot be used (${problem}): ${advice}`)
+  }
+  // An empty value disables host name verification in Java, and `none` does in librdkafka.
+  const algorithm = properties.takeVerbatim('ssl.endpoint.identification.algorithm')?.trim()
+  return {
+    ...(ca !== undefined && { ca }),
+    ...identity,
+    ...protocolVersions(properties),
+    ...((algorithm === '' || algorithm === 'none') && { checkServerIdentity: () => undefined }),
+    ...(properties.take('enable.ssl.certificate.verification') === 'false' && { rejectUnauthorized: false }),
+  }
+}
+
+async function trustedCertificates(properties: PropertyReader): Promise<string | undefined> {
+  const inline = properties.take('ssl.truststore.certificates')
+  const path = properties.take('ssl.truststore.location')
+  const password = properties.take('ssl.truststore.password')
+  if (inline !== undefined) return restoreLineBreaks(inline)
+  // librdkafka's `probe` selects the default certificate authorities.
+  if (path === undefined || path === 'probe') return undefined
+  const certificates = parseTrustStore(await readStore('ssl.truststore.location', path), password)
+  if (certificates !== null) return certificates
+  throw invalid(`${path} has no readable certificates: check ssl.truststore.password. ${LEGACY_PKCS12}`)
+}
+
+async function clientIdentity(properties: PropertyReader): Promise<TlsOptions> {
+  const storePath = properties.take('ssl.keystore.location')
+  const keyPath = properties.take('ssl.key.location')
+  const storePassword = properties.take('ssl.keystore.password')
+  const passphrase = properties.take('ssl.key.password') ?? storePassword
+  const store = storePath === undefined ? undefined : await readStore('ssl.keystore.location', storePath)
+  const keyFile = keyPath === undefined ? undefined : await readStore('ssl.key.location', keyPath)
+  const key = properties.take('ssl.keystore.key') ?? keyFile?.toString('latin1')
+  const cert = properties.take('ssl.keystore.certificate.chain') ?? store?.toString('latin1')
+  if (store !== undefined && key === undefined) {
+    const identity = parseKeyStore(store, storePassword, passphrase)
+    if (typeof identity === 'string') throw invalid(`${storePath} ${identity}`)
+    return identity
+  }
+  if (cert === undefined && key === undefined) return {}
+  if (cert === undefined || key === undefined) throw invalid('a client certificate and its key must be set together')
+  return { cert: restoreLineBreaks(cert), key: restoreLineBreaks(key), ...(passphrase !== undefined && { passphrase }) }
+}
+
+function protocolVersions(properties: PropertyReader): TlsOptions {
+  const enabled = properties.take('ssl.enabled.protocols')
+  if (enabled === undefined) return {}
+  const versions = TLS_VERSIONS.filter((version) => enabled.includes(version))
+  if (versions.length === 0) throw invalid(`ssl.enabled.protocols must include ${TLS_VERSIONS.join(' or ')}`)
+  return { minVersion: versions[0]!, maxVersion: versions.at(-1)! }
+}
+
+/** The continuation lines of a properties file turn PEM into a single line. */
+function restoreLineBreaks(pem: string): string {
+  return pem.includes('\n') ? pem : pemBlocks(pem, /./) || pem
+}
+
+async function readStore(property: string, path: string): Promise<Buffer> {
+  return await readConfigBytes(path).catch((error: { code?: string }) => {
+    throw invalid(`${property}=${path} cannot be read: ${error.code}`)
+  })
+}

@@ -1,0 +1,47 @@
+/** Reads key stores and trust stores in PEM, JKS and PKCS12 format. The content determines the format, as in Java. */
+import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { isJks, readJks } from './jks.ts'
+import { pemBlocks } from './pem.ts'
+import { pkcs12Certificates } from './pkcs12-certificates.ts'
+
+export { pemBlocks, pkcs12Certificates }
+
+const DER_SEQUENCE = 0x30
+
+/** Returns the private key and its certificate chain, or the problem as a phrase to follow the file's name. */
+export function parseKeyStore(
+  bytes: Buffer,
+  storePassword: string | undefined,
+  keyPassword: string | undefined,
+): SecureContextOptions | string {
+  const password = storePassword ?? ''
+  if (bytes[0] === DER_SEQUENCE) return { pfx: bytes, passphrase: password }
+  if (isJks(bytes)) {
+    const contents = readJks(bytes, password, keyPassword ?? password)
+    if (contents === null) return 'cannot be decrypted: check ssl.keystore.password and ssl.key.password'
+    if (contents.identity === null) return 'has no private key'
+    return { cert: contents.identity.certificates, key: contents.identity.key }
+  }
+  const text = bytes.toString('latin1')
+  const cert = pemBlocks(text, /CERTIFICATE/)
+  const key = pemBlocks(text, /PRIVATE KEY/)
+  if (cert === '' || key === '') return 'needs a private key and a certificate in PEM format'
+  return { cert, key, ...(keyPassword !== undefined && { passphrase: keyPassword }) }
+}
+
+/** Returns the trusted certificates as PEM, or null if there are none or the password is wrong. */
+export function parseTrustStore(bytes: Buffer, password: string | undefined): string | null {
+  if (isJks(bytes)) return readJks(bytes, password ?? null, password ?? '')?.trusted || null
+  if (bytes[0] === DER_SEQUENCE) return pkcs12Certificates(bytes, password ?? '') || null
+  return pemBlocks(bytes.toString('latin1'), /CERTIFICATE/) || null
+}
+
+/** OpenSSL's reason for rejecting the key material, or null if it is usable. */
+export function keyMaterialProblem(options: SecureContextOptions): string | null {
+  try {
+    createSecureContext(options)
+    return null
+  } catch (error) {
+    return (error as Error).message
+  }
+}
