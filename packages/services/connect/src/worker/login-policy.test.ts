@@ -1,3 +1,6 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { OauthBearerOptions } from '@ottla/client'
 import { NodeNetwork } from '@ottla/io-node'
 import { expect, it } from 'vitest'
 import { type Props, readConfig } from '../config/read.ts'
@@ -48,4 +51,15 @@ it.each<[Props, string]>([
   [{ ...IAM, 'ssl.ca.pem': 'CERTIFICATE' }, 'default ssl.*'],
 ])('a connector cannot exceed its grants: %#', async (settings, message) => {
   await expect(connect(GRANTS, settings)).rejects.toThrow(message)
+})
+
+it('a granted token endpoint is reachable for logins, but not for connector code', async () => {
+  await using issuer = createServer((_, response) => response.end('{"access_token":"token"}'))
+  await new Promise<void>((resolve) => issuer.listen(0, '127.0.0.1', resolve))
+  const url = `http://127.0.0.1:${(issuer.address() as AddressInfo).port}`
+  const config = readConfig(workerConfig, { 'ottla.connector.allowed.token.urls': url })
+  const allowlist = new Allowlist(config, true, new NodeNetwork({}))
+  const token = await allowlist.run(async () => ((await connectionOf(oauth(url))).sasl as OauthBearerOptions).token())
+  expect(token.value).toBe('token')
+  await expect(allowlist.run(() => fetch(url))).rejects.toThrow('may not reach')
 })
