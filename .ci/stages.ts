@@ -52,6 +52,8 @@ const GATEWAY = [...SCHEMAS, 'packages/services/gateway/']
 const STREAMS = [...CLIENT, 'packages/clients/streams/', 'packages/clients/streams-state/']
 const SQL = [...STREAMS, ...SCHEMAS, 'packages/clients/sql/', 'packages/services/sql-server/']
 const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json', '.gitattributes', '.npmrc']
+const BUNDLING = ['tools/build', 'packages/app/kafkajs/', 'packages/core/io-node/src/optional-package.ts']
+const KAFKAJS = ['packages/app/kafkajs/', 'packages/clients/client/src/kafkajs']
 
 const SIMULATE = 'node packages/app/simulator/src/main.ts --jobs 2 --seeds'
 
@@ -96,16 +98,21 @@ export const stages: readonly Stage[] = [
     command: 'npm run build && node tools/pack-try.mjs',
   },
   interop('clients/admin', 230),
+  interop('clients/apm', 40, { covers: [...BUNDLING, ...KAFKAJS] }),
   interop('clients/basics', 110, { requiredBy: CLIENT, relatedTo: BROKER }),
   interop('clients/broker-faults', 170),
+  interop('clients/bundlers', 70, { covers: BUNDLING, relatedTo: CLIENT }),
   interop('clients/consumer-groups', 120, { requiredBy: [...CLIENT, 'packages/cluster/coordinator/'] }),
   interop('clients/flink-spark', 150),
-  interop('clients/frameworks', 70, {
+  interop('clients/frameworks', 90, {
+    covers: ['docs/frameworks/'],
     relatedTo: [...STREAMS, ...PACKAGING, 'packages/clients/schema/', 'packages/app/'],
   }),
   interop('clients/franz-go', 210),
+  interop('clients/kafkajs-behavior', 20, { covers: KAFKAJS, relatedTo: CLIENT }),
   interop('clients/kafkajs-suite', 200),
   interop('clients/kafkajs-types', 10, { requiredBy: [...CLIENT, 'packages/app/kafkajs/'] }),
+  interop('clients/nextjs', 120, { covers: ['docs/frameworks/nextjs.md'] }),
   interop('clients/share-groups', 50, { relatedTo: BROKER }),
   interop('cluster/backup', 60, {
     requiredBy: ['packages/services/backup/', 'packages/core/object-store/'],

@@ -5,10 +5,11 @@
  */
 import { appendFileSync, copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, sep } from 'node:path'
-import { build, type Metafile } from 'esbuild'
+import { type BuildOptions, build, type Metafile } from 'esbuild'
 import { bundleCommand, LEFT_OUT, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
 import { copyDeclarations, emitDeclarations } from './build/declarations.ts'
+import { bundleKafkaJs } from './build/kafkajs.ts'
 import { dependencyOf, entryName, type Manifest, type Package, readPackages, root } from './build/packages.ts'
 import { conditionsOf, hiddenPackageOf, hideNativePackages, NOT_KAFKAJS, writeCommonJs } from './build/portable.ts'
 import { requiredBuiltins } from './build/required-builtins.ts'
@@ -24,9 +25,23 @@ const OPTIONAL: ReadonlySet<string> = new Set(['lmdb'])
 const PUBLISHED: readonly string[] = ['app/ottla', 'clients/client', 'app/kafkajs']
 /** The package with the `ottla` command. */
 const COMMAND_PACKAGE = 'ottla'
+const KAFKAJS_PACKAGE = '@ottla/kafkajs'
+/** The other entry points of these packages exist only for the workspace. */
+const PUBLIC_EXPORTS: Readonly<Record<string, readonly string[]>> = { '@ottla/client': ['.', './kafkajs'] }
 
-/** A test names another folder, so that it can run beside others. */
-const dist = process.argv[2] ?? join(root, 'dist')
+const BUNDLE_OPTIONS: BuildOptions = {
+  bundle: true,
+  platform: 'node',
+  target: TARGET,
+  alias: LEFT_OUT,
+  external: NOT_BUNDLED.flatMap((name) => [name, `${name}/*`]),
+  plugins: [hideNativePackages, requiredBuiltins],
+  absWorkingDir: root,
+}
+
+/** A test names another folder, so that it can run beside others, and the packages that it needs. */
+const [dist = join(root, 'dist'), ...requested] = process.argv.slice(2)
+const selected = requested.length > 0 ? requested : PUBLISHED
 
 async function main(): Promise<void> {
   rmSync(dist, { recursive: true, force: true })
@@ -34,13 +49,19 @@ async function main(): Promise<void> {
   const versions = new Map(packages.flatMap(({ manifest }) => Object.entries(manifest.dependencies ?? {})))
   console.log('Writing type declarations ...')
   emitDeclarations(join(dist, 'types'))
-  for (const one of packages.filter(({ folder }) => PUBLISHED.includes(folder))) {
+  for (const one of packages.filter(({ folder }) => selected.includes(folder))) {
     console.log(`Bundling ${one.manifest.name} ...`)
-    const folder = await writePackage(one, packages, versions)
+    const folder = await writePackage(withPublicExports(one), packages, versions)
     const tarball = relative(process.cwd(), pack(folder))
     console.log(`${tarball}   in your project: npm install ${join(root, tarball)}`)
   }
   rmSync(join(dist, 'types'), { recursive: true, force: true })
+}
+
+function withPublicExports({ folder, manifest }: Package): Package {
+  const subpaths = PUBLIC_EXPORTS[manifest.name] ?? Object.keys(manifest.exports)
+  const exports = Object.fromEntries(subpaths.map((subpath) => [subpath, manifest.exports[subpath]!]))
+  return { folder, manifest: { ...manifest, exports } }
 }
 
 /** Writes the folder that `npm pack` packs, and returns its path. */
@@ -52,19 +73,22 @@ async function writePackage(
   const from = join(root, 'packages', folder)
   const to = join(dist, 'npm', basename(folder))
   mkdirSync(to, { recursive: true })
-  const bundles = [await bundleExports(from, to, manifest)]
+  const isKafkaJs = manifest.name === KAFKAJS_PACKAGE
+  const bundles = [await (isKafkaJs ? bundleKafkaJs(from, to, BUNDLE_OPTIONS) : bundleExports(from, to, manifest))]
   const isCommand = manifest.name === COMMAND_PACKAGE
   if (isCommand) {
     for (const name of ['launcher.mjs', 'npm-process.mjs']) copyFileSync(join(from, name), join(to, name))
     bundles.push(await bundleCommand(to), await bundleConsole(join(to, 'console')))
   }
   for (const bundle of bundles) checkDynamicImports(bundle)
-  copyDeclarations(join(dist, 'types'), to, folder, packages)
-  if (basename(folder) !== 'kafkajs') appendFileSync(join(to, 'index.js'), NOT_KAFKAJS)
-  await writeCommonJs(
-    to,
-    Object.keys(bundles[0]!.outputs).map((file) => relative(to, join(root, file)).replaceAll(sep, '/')),
-  )
+  copyDeclarations(join(dist, 'types'), to, { folder, manifest }, packages)
+  if (!isKafkaJs) {
+    appendFileSync(join(to, 'index.js'), NOT_KAFKAJS)
+    await writeCommonJs(
+      to,
+      Object.keys(bundles[0]!.outputs).map((file) => relative(to, join(root, file)).replaceAll(sep, '/')),
+    )
+  }
   copyFileSync(join(root, 'LICENSE'), join(to, 'LICENSE'))
   copyFileSync(join(from, 'README.md'), join(to, 'README.md'))
   writeFileSync(join(to, 'THIRD-PARTY.txt'), licencesOf(bundles))
@@ -74,7 +98,7 @@ async function writePackage(
     description: manifest.description,
     keywords: ['kafka', 'broker', 'streaming', 'testing'],
     license: manifest.license,
-    type: 'module',
+    type: isKafkaJs ? 'commonjs' : 'module',
     engines: manifest.engines,
     ...(isCommand ? { bin: { ottla: './launcher.mjs' } } : {}),
     exports: publishedExports(manifest),
@@ -87,7 +111,7 @@ async function writePackage(
       ),
     },
     types: './index.d.ts',
-    main: './cjs/index.js',
+    main: isKafkaJs ? './index.js' : './cjs/index.js',
     ...dependenciesOf(exactVersions(bundles, versions)),
   }
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
@@ -121,7 +145,7 @@ function dependenciesOf(versions: Readonly<Record<string, string>>): object {
 function publishedExports(manifest: Manifest): Record<string, unknown> {
   const published: Record<string, unknown> = {}
   for (const [subpath, file] of Object.entries(manifest.exports)) {
-    published[subpath] = conditionsOf(entryName(file))
+    published[subpath] = manifest.name === KAFKAJS_PACKAGE ? './index.js' : conditionsOf(entryName(file))
   }
   published['./package.json'] = './package.json'
   return published
@@ -134,19 +158,13 @@ function publishedExports(manifest: Manifest): Record<string, unknown> {
 async function bundleExports(from: string, to: string, manifest: Manifest): Promise<Metafile> {
   const files = [...new Set(Object.values(manifest.exports))]
   const { metafile } = await build({
+    ...BUNDLE_OPTIONS,
     entryPoints: files.map((file) => ({ in: join(from, file), out: entryName(file) })),
     outdir: to,
-    bundle: true,
     splitting: true,
     chunkNames: 'shared-[hash]',
     format: 'esm',
-    platform: 'node',
-    target: TARGET,
-    alias: LEFT_OUT,
-    external: NOT_BUNDLED.flatMap((name) => [name, `${name}/*`]),
-    plugins: [hideNativePackages, requiredBuiltins],
     metafile: true,
-    absWorkingDir: root,
   })
   return metafile
 }

@@ -11,14 +11,18 @@ const DRIVERS: readonly Installable[] = [...LOAD, 'java-client-2.8.2', 'kcat', '
 /** A file with `network-tools` runs in its own network namespace. */
 export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'clients/admin': ['kafka'],
+  'clients/apm': ['npm-apm'],
   'clients/basics': ['kafka', 'kafka-3.9.2', 'kafka-2.1.1', 'kcat'],
   'clients/broker-faults': ['kafka', 'kcat'],
+  'clients/bundlers': ['npm-bundlers'],
   'clients/consumer-groups': ['kafka', ...LOAD, 'npm'],
   'clients/flink-spark': ['kafka', 'java-client', 'kcat', 'flink', 'spark'],
   'clients/frameworks': ['npm-frameworks'],
   'clients/franz-go': ['kafka', 'franz-go'],
+  'clients/kafkajs-behavior': ['npm'],
   'clients/kafkajs-suite': ['kafka-3.9.2'],
   'clients/kafkajs-types': ['npm'],
+  'clients/nextjs': ['npm-bundlers'],
   'clients/share-groups': ['kafka', 'java-client'],
   'cluster/controller-failover': ['kafka', 'kafka-4.3.1'],
   'cluster/dead-broker': ['network-tools'],

@@ -29,7 +29,7 @@ describe('the type declarations of a published package', () => {
       folder: 'app/shop',
       manifest: { name: 'shop', exports: { '.': './src/index.ts' } },
     } as unknown as Package
-    copyDeclarations(join(scratch, 'emitted'), scratch, 'app/shop', [shop])
+    copyDeclarations(join(scratch, 'emitted'), scratch, shop, [shop])
     const written = (path: string): string => readFileSync(join(scratch, 'types/app/shop', path), 'utf8')
     expect(written('index.d.ts')).toContain(`from './order/lines.js'`)
     expect(written('order/lines.d.ts')).toContain(`from '../order.js'`)

@@ -19,10 +19,10 @@ export function emitDeclarations(to: string): void {
 }
 
 /**
- * Copies all declarations that the package in `folder` needs from `emitted` (`<folder>/src/**.d.ts`) to `to/types`.
+ * Copies all declarations that the package `own` needs from `emitted` (`<folder>/src/**.d.ts`) to `to/types`.
  * Writes `to/<entry>.d.ts` for each entry point, so that compilers find it with every kind of module resolution.
  */
-export function copyDeclarations(emitted: string, to: string, folder: string, packages: readonly Package[]): void {
+export function copyDeclarations(emitted: string, to: string, own: Package, packages: readonly Package[]): void {
   const entries = new Map(
     packages.flatMap((one) =>
       Object.entries(one.manifest.exports).map(([subpath, file]) => [
@@ -31,7 +31,7 @@ export function copyDeclarations(emitted: string, to: string, folder: string, pa
       ]),
     ),
   )
-  const own = packages.find((one) => one.folder === folder)!
+  const { folder } = own
   const waiting = Object.values(own.manifest.exports).map((file) => `${folder}/${entryName(file)}`)
   for (const path of waiting) {
     const name = path.slice(folder.length + 1)

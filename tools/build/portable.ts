@@ -3,15 +3,13 @@ import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:f
 import { dirname, join } from 'node:path'
 import { type Plugin, transform } from 'esbuild'
 import { TARGET } from './command.mjs'
+import { root } from './packages.ts'
 
 /** Native packages that the clients can do without, with the names that we import from them. */
 const OPTIONAL_NATIVE: Readonly<Record<string, string>> = { '@node-rs/crc32': 'crc32c', lmdb: 'open' }
 const NAMESPACE = 'native'
 
-/**
- * Loads these packages in a way that the application's bundler does not follow: it would fail at their binaries, or
- * because they are not installed. In a CommonJS bundle, `import.meta` is empty.
- */
+/** Loads these packages with `requireOptional`, which the application's bundler does not follow. */
 export const hideNativePackages: Plugin = {
   name: NAMESPACE,
   setup(build) {
@@ -19,8 +17,9 @@ export const hideNativePackages: Plugin = {
       path in OPTIONAL_NATIVE ? { path, namespace: NAMESPACE } : null,
     )
     build.onLoad({ filter: /./, namespace: NAMESPACE }, ({ path }) => ({
-      contents: `import { createRequire } from 'node:module'
-export const { ${OPTIONAL_NATIVE[path]!} } = createRequire(import.meta.url ?? __filename)('${path}')`,
+      resolveDir: join(root, 'packages', 'core', 'io-node', 'src'),
+      contents: `import { requireOptional } from './optional-package.ts'
+export const { ${OPTIONAL_NATIVE[path]!} } = requireOptional('${path}')`,
     }))
   },
 }

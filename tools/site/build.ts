@@ -42,7 +42,8 @@ function copyPages(): void {
 function writeReference(): void {
   const packages = readPackages()
   emitDeclarations(join(work, 'emitted'))
-  copyDeclarations(join(work, 'emitted'), join(work, 'ottla'), 'app/ottla', packages)
+  const ottla = packages.find(({ folder }) => folder === 'app/ottla')!
+  copyDeclarations(join(work, 'emitted'), join(work, 'ottla'), ottla, packages)
   run(process.execPath, 'node_modules/typedoc/bin/typedoc')
 }
 

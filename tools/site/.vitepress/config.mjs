@@ -92,6 +92,13 @@ export default {
         '/docs/managed/azure-event-hubs': 'Azure Event Hubs',
         '/docs/managed/aiven': 'Aiven',
       }),
+      section('Frameworks', {
+        '/docs/frameworks/packaging': 'Packages and bundlers',
+        '/docs/frameworks/express': 'Express',
+        '/docs/frameworks/fastify': 'Fastify',
+        '/docs/frameworks/nestjs': 'NestJS',
+        '/docs/frameworks/nextjs': 'Next.js',
+      }),
       section('Operate', {
         '/docs/configuration': 'Configuration',
         '/docs/cluster': 'Clusters and replication',

@@ -49,6 +49,7 @@ export const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
   isPlaintext: option.internal,
   onExchange: option.internal,
   openChannel: option.internal,
+  retryPolicy: option.internal,
 }
 
 export const PRODUCER_OPTIONS: OptionRules<ProducerOptions> = {

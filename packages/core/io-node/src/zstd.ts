@@ -1,9 +1,9 @@
-import { createRequire } from 'node:module'
+import { requireOptional } from './optional-package.ts'
 
 /** Loads `@cloudpss/zstd`, for Node before 22.15. Throws if it is missing or has no binary for this platform. */
 export function installedZstd(): InstalledZstd {
   // The package's main entry has a top-level await, which `require` refuses.
-  return createRequire(import.meta.url)('@cloudpss/zstd/napi') as InstalledZstd
+  return requireOptional('@cloudpss/zstd/napi') as InstalledZstd
 }
 
 export interface InstalledZstd {

@@ -2,7 +2,7 @@ import type { RequestType } from '@ottla/protocol'
 import { ErrorCode } from '@ottla/protocol'
 import { brokerError, KafkaError } from '../errors.ts'
 import { addToGroup, groupBy } from '../group-by.ts'
-import type { Deadline } from './deadline.ts'
+import { type Deadline, isExhausted } from './deadline.ts'
 import { broker } from './destination.ts'
 import type { CallOptions, Engine } from './engine.ts'
 import { DEFAULT_MISSING_TOPIC_TIMEOUT_MS } from './options.ts'
@@ -45,10 +45,11 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
       if (!(result instanceof KafkaError) || !result.retriable) return false
       return mayAppear || result.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     })
-    if (pending.length === 0 || !(await deadline.backOff())) break
+    if (pending.length === 0 || !(await deadline.backOff(results.get(pending[0]!) as KafkaError))) break
     const topics = [...new Set(pending.map(({ topic }) => topic))]
-    // Ignore refresh errors: the per-partition errors are more specific.
-    await deadline.within(engine.refresh(topics).catch(() => {}))
+    // Refresh errors are not reported: the per-partition errors are more specific.
+    const refreshError = await deadline.within(engine.refresh(topics).catch((error: unknown) => error))
+    if (isExhausted(refreshError)) break
   }
   return partitions.map((partition) => results.get(partition)!)
 }

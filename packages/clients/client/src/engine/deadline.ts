@@ -1,6 +1,15 @@
-import { backoffMs, type Clock, type Random, sleep } from '@ottla/base'
+import { backoffMs, type Clock, NetworkError, type Random, sleep } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
+import type { RetryPolicy } from './options.ts'
+
+/** Calls are nested, for example a metadata refresh in a commit. The outer call must not multiply the attempts. */
+const exhaustedErrors = new WeakSet<object>()
+
+/** True if a retry policy has given up on this error. */
+export function isExhausted(error: unknown): boolean {
+  return error instanceof KafkaError && exhaustedErrors.has(error)
+}
 
 /** The deadline of a call including retries, and the backoff between attempts. */
 export class Deadline {
@@ -8,9 +17,17 @@ export class Deadline {
   readonly #clock: Clock
   readonly #random: Random
   readonly #expiresAt: number
+  readonly #retryPolicy: RetryPolicy | undefined
   #attempts = 0
+  #connectionFailures = 0
 
-  constructor(world: { readonly clock: Clock; readonly random: Random }, timeoutMs: number, signal?: AbortSignal) {
+  constructor(
+    world: { readonly clock: Clock; readonly random: Random },
+    timeoutMs: number,
+    signal?: AbortSignal,
+    retryPolicy?: RetryPolicy,
+  ) {
+    this.#retryPolicy = retryPolicy
     this.#clock = world.clock
     this.#random = world.random
     this.#expiresAt = world.clock.monotonic() + timeoutMs
@@ -49,14 +66,23 @@ export class Deadline {
 
   /**
    * Backs off exponentially from 100 ms to 1 s with 20 % jitter, like Kafka's clients. Returns false immediately if too
-   * little time remains. Throws when the signal aborts.
+   * little time remains, or if the retry policy gives up on `failure`. Throws when the signal aborts.
    */
-  async backOff(): Promise<boolean> {
-    const delayMs = backoffMs(this.#attempts++, BACKOFF_MS, MAX_BACKOFF_MS, this.#random)
-    if (delayMs >= this.leftMs) return false
+  async backOff(failure?: KafkaError): Promise<boolean> {
+    const delayMs = this.#nextDelayMs(failure)
+    if (delayMs === null || delayMs >= this.leftMs) return false
     await sleep(this.#clock, delayMs, this.signal)
     throwIfAborted(this.signal)
     return true
+  }
+
+  #nextDelayMs(failure: KafkaError | undefined): number | null {
+    if (this.#retryPolicy === undefined || !(failure?.cause instanceof NetworkError)) {
+      return backoffMs(this.#attempts++, BACKOFF_MS, MAX_BACKOFF_MS, this.#random)
+    }
+    const delayMs = isExhausted(failure) ? null : this.#retryPolicy(this.#connectionFailures++)
+    if (delayMs === null) exhaustedErrors.add(failure)
+    return delayMs
   }
 }
 

@@ -117,7 +117,7 @@ export class Engine {
         if (!(error instanceof KafkaError) || this.#closed) throw error
         if (!error.retriable && error.errorCode !== ErrorCode.REBOOTSTRAP_REQUIRED) throw error
         this.forget(to, error.errorCode)
-        if (!(await deadline.backOff())) throw error
+        if (!(await deadline.backOff(error))) throw error
       }
     }
   }
@@ -156,7 +156,12 @@ export class Engine {
 
   /** Returns the time limit for a call. Default of `timeoutMs`: `callTimeoutMs`. */
   deadline(timeoutMs: number | undefined, signal?: AbortSignal): Deadline {
-    return new Deadline(this.world, timeoutMs ?? this.options.callTimeoutMs ?? DEFAULT_CALL_TIMEOUT_MS, signal)
+    return new Deadline(
+      this.world,
+      timeoutMs ?? this.options.callTimeoutMs ?? DEFAULT_CALL_TIMEOUT_MS,
+      signal,
+      this.options.retryPolicy,
+    )
   }
 
   /**

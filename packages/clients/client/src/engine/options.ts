@@ -35,7 +35,12 @@ export interface ConnectionOptions {
   readonly tracing?: boolean
 }
 
+/** Returns the delay in ms before the next attempt, or null to give up. `retryCount` is 0 after the first failure. */
+export type RetryPolicy = (retryCount: number) => number | null
+
 export interface EngineOptions extends ConnectionOptions {
+  /** Paces and counts the retries of connection failures and of record batches. By default, only time limits them. */
+  readonly retryPolicy?: RetryPolicy
   /** See `ChannelOptions.authenticate` of `@ottla/net`. */
   readonly authenticate?: (connection: PeerConnection) => Promise<number>
   /** True if connections have no TLS. Bootstrap addresses such as `SASL_SSL://host:9093` are then rejected. */

@@ -1,6 +1,12 @@
-import { formatAddress, Mutex } from '@ottla/base'
+import { formatAddress, Mutex, NetworkError } from '@ottla/base'
 import { Channel, type ChannelOptions } from '@ottla/net'
-import { ApiKey, type FetchResponse, type ProduceRequest, type RequestType } from '@ottla/protocol'
+import {
+  ApiKey,
+  type FetchResponse,
+  type MetadataResponse,
+  type ProduceRequest,
+  type RequestType,
+} from '@ottla/protocol'
 import { hasCustomCodecs, withCustomCompression, withCustomDecompression } from './compression.ts'
 
 export interface ChannelHooks {
@@ -8,6 +14,8 @@ export interface ChannelHooks {
   readonly maxInFlight: number
   onQueueSize(broker: string, queueSize: number): void
   onRequest(apiKey: number, address: ChannelOptions['address']): void
+  onConnectionFailure(): void
+  onMetadata(response: MetadataResponse): void
 }
 
 type Body<Q> = Q | ((version: number) => Q)
@@ -25,15 +33,20 @@ export class KafkaJsChannel extends Channel {
     this.#hooks = hooks
   }
 
-  override request<Q, R>(
+  override async request<Q, R>(
     type: RequestType<Q, R>,
     body: Body<Q>,
     options?: Parameters<Channel['request']>[2],
   ): Promise<R> {
     this.#hooks.onRequest(type.key, this.address)
     const send = (ready: Body<Q>): Promise<R> => this.#limitInFlight(() => super.request(type, ready, options))
-    if (type.key !== ApiKey.Fetch || !hasCustomCodecs()) return this.#compressAndSend(type, body, send)
-    return send(body).then(async (response) => (await withCustomDecompression(response as FetchResponse)) as R)
+    const response = await this.#compressAndSend(type, body, send).catch((error: unknown) => {
+      if (error instanceof NetworkError) this.#hooks.onConnectionFailure()
+      throw error
+    })
+    if (type.key === ApiKey.Metadata) this.#hooks.onMetadata(response as MetadataResponse)
+    if (type.key !== ApiKey.Fetch || !hasCustomCodecs()) return response
+    return (await withCustomDecompression(response as FetchResponse)) as R
   }
 
   override sendOnly<Q>(

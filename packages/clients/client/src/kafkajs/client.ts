@@ -8,11 +8,13 @@ import { nodeWorld } from '../node-world.ts'
 import type { ClientWorld } from '../world.ts'
 import { type ChannelHooks, KafkaJsChannel } from './channel.ts'
 import { isPlaintext } from './check-tls.ts'
+import { ClusterView } from './cluster-view.ts'
 import { kafkaJsError } from './convert-error.ts'
 import { KafkaJSConnectionError, KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
 import { Events } from './events.ts'
 import { engineLogger } from './logger.ts'
-import { type Retry, retryOf, totalTimeMs, withRetries } from './retry.ts'
+import { flagOf, integerOf } from './loose-values.ts'
+import { type Retry, retryOf, retryTimeOf, totalTimeMs, withRetries } from './retry.ts'
 import { saslOptions } from './sasl.ts'
 import type { BrokersFunction, KafkaConfig, Logger, RetryOptions } from './types/client.ts'
 
@@ -38,6 +40,8 @@ export interface ClientOptions<Names extends CommonEvents> {
   readonly tracing?: boolean
   /** Called before each request. */
   readonly onRequest?: ChannelHooks['onRequest']
+  /** Called when a request fails for lack of a connection or a response. */
+  readonly onConnectionFailure?: () => void
   /** Called after each response. */
   readonly onExchange?: (exchange: Exchange) => void
 }
@@ -48,11 +52,11 @@ export interface ClientOptions<Names extends CommonEvents> {
  */
 export class Client<Names extends CommonEvents> {
   readonly world: ClientWorld
+  readonly cluster: ClusterView = new ClusterView()
   readonly retry: Retry
   readonly events: Events<Names>
   readonly logger: Logger
-  /** The maximum time for a call with all its attempts, in ms. */
-  readonly callTimeoutMs: number
+  readonly requestTimeoutMs: number
   readonly #options: ClientOptions<Names>
   #engine: Engine | null = null
   #disconnected = false
@@ -64,7 +68,7 @@ export class Client<Names extends CommonEvents> {
     this.logger = logger.namespace(role[0]!.toUpperCase() + role.slice(1))
     this.events = new Events(role, events, this.world.clock, this.logger)
     this.retry = retryOf(config.retry, options.retry)
-    this.callTimeoutMs = totalTimeMs(this.retry, requestTimeoutOf(config))
+    this.requestTimeoutMs = requestTimeoutOf(config)
   }
 
   get isConnected(): boolean {
@@ -85,11 +89,13 @@ export class Client<Names extends CommonEvents> {
     const { engine } = this
     const fetchMetadata = async () => await engine.attempt(MetadataRequestType, request, anyBroker)
     try {
-      await withRetries(this.world, this.retry, fetchMetadata, (reason, progress) => {
-        this.logger.error(
-          `Failed to connect to seed broker, trying another broker from the list: ${reason.message}`,
-          progress,
-        )
+      await withRetries(this.world, this.retry, fetchMetadata, {
+        onFailure: (reason, progress) => {
+          this.logger.error(
+            `Failed to connect to seed broker, trying another broker from the list: ${reason.message}`,
+            progress,
+          )
+        },
       })
     } catch (error) {
       // After `disconnect`, another `connect` may already use a new engine.
@@ -116,8 +122,14 @@ export class Client<Names extends CommonEvents> {
     try {
       return await work(this.engine)
     } catch (error) {
-      throw kafkaJsError(error)
+      throw this.convertError(error)
     }
+  }
+
+  /** Converts the error of a call whose retries are exhausted. */
+  convertError(error: unknown): Error {
+    const { retries } = this.retry
+    return kafkaJsError(error, { retryCount: retries, retryTime: retryTimeOf(this.retry, retries) })
   }
 
   #close(): void {
@@ -127,15 +139,19 @@ export class Client<Names extends CommonEvents> {
   }
 
   #createEngine(): Engine {
-    const { config, metadataMaxAge, logger, tracing = true, onRequest = () => {} } = this.#options
-    const { brokers, clientId = 'kafkajs', connectionTimeout = DEFAULT_CONNECT_TIMEOUT_MS, sasl } = config
+    const { retry, requestTimeoutMs } = this
+    const metadataMaxAge = integerOf('metadataMaxAge', this.#options.metadataMaxAge)
+    const { config, logger, tracing = true, onRequest = () => {} } = this.#options
+    const { brokers, clientId = 'kafkajs', connectionTimeout, sasl } = config
     // KafkaJS also takes null and false for "no authentication".
     const authenticate = sasl ? { authenticate: clientAuthenticator(saslOptions(sasl, logger), this.world) } : {}
     const hooks: ChannelHooks = {
-      maxInFlight: this.#options.maxInFlightRequests || Infinity,
+      maxInFlight: integerOf('maxInFlightRequests', this.#options.maxInFlightRequests) || Infinity,
       onQueueSize: (broker, queueSize) =>
         this.events.emit(this.events.names.REQUEST_QUEUE_SIZE, { broker, clientId, queueSize }),
       onRequest,
+      onConnectionFailure: () => this.#options.onConnectionFailure?.(),
+      onMetadata: ({ clusterId }) => this.cluster.update(clusterId),
     }
     const options = {
       brokers: typeof brokers === 'function' ? () => resolveBrokers(brokers) : validateBrokers(brokers),
@@ -143,17 +159,21 @@ export class Client<Names extends CommonEvents> {
       tracing,
       openChannel: (own: ChannelOptions) => new KafkaJsChannel(own, hooks),
       clientId,
-      connectTimeoutMs: Number(connectionTimeout),
-      requestTimeoutMs: requestTimeoutOf(config),
-      callTimeoutMs: this.callTimeoutMs,
+      connectTimeoutMs: integerOf('connectionTimeout', connectionTimeout) || DEFAULT_CONNECT_TIMEOUT_MS,
+      requestTimeoutMs,
+      callTimeoutMs: totalTimeMs(retry, requestTimeoutMs),
+      retryPolicy: (retryCount: number) =>
+        retryCount < retry.retries ? retryTimeOf(retry, retryCount, this.world.random.float()) : null,
       onExchange: (exchange: Exchange) => this.#emitRequestEvent(exchange, clientId),
-      ...(metadataMaxAge === undefined ? {} : { metadataMaxAgeMs: metadataMaxAge }),
+      ...(metadataMaxAge === undefined
+        ? {}
+        : { metadataMaxAgeMs: Math.min(Math.max(metadataMaxAge, MIN_METADATA_AGE_MS), MAX_TIMER_MS) }),
       ...authenticate,
     }
     try {
       return new Engine(options, this.world)
     } catch (error) {
-      throw kafkaJsError(error)
+      throw this.convertError(error)
     }
   }
 
@@ -179,11 +199,19 @@ export class Client<Names extends CommonEvents> {
 
 const DEFAULT_CONNECT_TIMEOUT_MS = 1000
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
+/** With `enforceRequestTimeout: false`, a dead connection must still be noticed eventually. */
+const UNENFORCED_REQUEST_TIMEOUT_MS = 300_000
+/** KafkaJS checks the age on demand. The engine refreshes on a timer, which must not spin. */
+const MIN_METADATA_AGE_MS = 100
+const MAX_TIMER_MS = 86_400_000
 const API_NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ApiKey).map(([name, key]) => [key, name]))
 
-/** The value may be a string from the environment. */
 function requestTimeoutOf(config: KafkaConfig): number {
-  return Number(config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS)
+  const timeoutMs = Math.min(
+    integerOf('requestTimeout', config.requestTimeout) || DEFAULT_REQUEST_TIMEOUT_MS,
+    MAX_TIMER_MS,
+  )
+  return flagOf(config.enforceRequestTimeout, true) ? timeoutMs : Math.max(timeoutMs, UNENFORCED_REQUEST_TIMEOUT_MS)
 }
 
 function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logger): ClientWorld {

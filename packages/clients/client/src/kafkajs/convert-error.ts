@@ -7,6 +7,7 @@ import {
   KafkaJSError,
   KafkaJSNonRetriableError,
   KafkaJSNumberOfRetriesExceeded,
+  type KafkaJSNumberOfRetriesExceededMetadata,
   KafkaJSRequestTimeoutError,
   KafkaJSSASLAuthenticationError,
   KafkaJSServerDoesNotSupportApiKey,
@@ -17,14 +18,19 @@ import { protocolError } from './protocol-errors.ts'
  * Converts an error to the one that KafkaJS would throw. This client has already repeated the request, so a retriable
  * error becomes KafkaJSNumberOfRetriesExceeded, and its `cause` is the reason.
  */
-export function kafkaJsError(error: unknown): Error {
-  // A delivery timeout caused by a connection error, wrapped as KafkaJS does.
-  const last = error instanceof KafkaError && error.request === 'Produce' ? reasonOf(error.cause) : null
-  if (last instanceof KafkaJSConnectionError) return new KafkaJSNonRetriableError(last, { cause: last })
-  const reason = reasonOf(error)
+export function kafkaJsError(error: unknown, progress: KafkaJSNumberOfRetriesExceededMetadata): Error {
+  // The cause of a delivery timeout is the error of the last attempt.
+  const isWrapped = error instanceof KafkaError && error.request === 'Produce' && error.cause instanceof KafkaError
+  const reason = reasonOf(isWrapped ? error.cause : error)
   return error instanceof KafkaError && reason instanceof KafkaJSError && reason.retriable
-    ? new KafkaJSNumberOfRetriesExceeded(reason)
+    ? new KafkaJSNumberOfRetriesExceeded(reason, progress)
     : reason
+}
+
+/** When a send or a running consumer cannot reconnect, KafkaJS's nested retriers wrap the error once more. */
+export function reconnectError<E extends Error>(error: E): E | KafkaJSNonRetriableError {
+  if (!(error instanceof KafkaJSNumberOfRetriesExceeded) || error.cause?.name !== 'KafkaJSConnectionError') return error
+  return new KafkaJSNonRetriableError(error, { cause: error.cause })
 }
 
 /** Converts the error of a single attempt. */
@@ -37,7 +43,7 @@ export function reasonOf(error: unknown): Error {
     }
     return connectionError(cause, address)
   }
-  if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR && error.code !== 'UNKNOWN_SERVER_ERROR') {
+  if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR && (error.code !== 'UNKNOWN_SERVER_ERROR' || cause !== undefined)) {
     return new KafkaJSNonRetriableError(error, { cause: error })
   }
   if (errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED || errorCode === ErrorCode.UNSUPPORTED_SASL_MECHANISM) {

@@ -2,7 +2,9 @@
 import { logLevel } from './constants.ts'
 import type { LogEntry } from './types/client.ts'
 
-export function environment(name: 'KAFKAJS_LOG_LEVEL' | 'KAFKAJS_NO_PARTITIONER_WARNING'): string | undefined {
+export function environment(
+  name: 'KAFKAJS_LOG_LEVEL' | 'KAFKAJS_NO_PARTITIONER_WARNING' | 'NODE_ENV',
+): string | undefined {
   return process.env[name]
 }
 

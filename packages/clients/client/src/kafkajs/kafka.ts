@@ -1,6 +1,7 @@
 import { NodeClock } from '@ottla/io-node'
 import { createAdmin } from './admin/admin.ts'
 import { checkTlsIsNotIgnored } from './check-tls.ts'
+import { type ClusterView, clusterViews } from './cluster-view.ts'
 import { logLevel } from './constants.ts'
 import { createConsumer } from './consumer/consumer.ts'
 import { consoleLogCreator } from './environment.ts'
@@ -23,6 +24,11 @@ export class Kafka {
     this.#logger = createLogger(new NodeClock(), level, logCreator)
   }
 
+  /** @internal For the files of `@ottla/kafkajs` that APM agents instrument. */
+  static clusterOf(client: Producer | Consumer): ClusterView | undefined {
+    return clusterViews.get(client)
+  }
+
   producer(config: ProducerConfig = {}): Producer {
     return createProducer(this.#config, this.#logger, config, !isInstrumented(this, 'producer'))
   }
@@ -40,7 +46,10 @@ export class Kafka {
   }
 }
 
-/** `@opentelemetry/instrumentation-kafkajs` marks the methods that it wraps. Then it creates the spans. */
+/**
+ * True if an agent creates the spans. OpenTelemetry's instrumentation marks the methods that it wraps, dd-trace adds
+ * `_brokers`, and New Relic replaces the methods on the instance.
+ */
 function isInstrumented(kafka: Kafka, method: 'producer' | 'consumer'): boolean {
-  return '__wrapped' in kafka[method]
+  return '__wrapped' in kafka[method] || '_brokers' in kafka || Object.hasOwn(kafka, method)
 }

@@ -5,8 +5,10 @@ import type { RecordMetadata as EngineRecordMetadata } from '../producer/pending
 import { Producer as EngineProducer } from '../producer/producer.ts'
 import type { ProducerRecord as EngineRecord } from '../producer/record.ts'
 import { Client } from './client.ts'
-import { kafkaJsError } from './convert-error.ts'
+import { clusterViews } from './cluster-view.ts'
+import { reconnectError } from './convert-error.ts'
 import { KafkaJSNonRetriableError } from './errors.ts'
+import { flagOf, integerOf } from './loose-values.ts'
 import { partitionMetadata } from './metadata.ts'
 import { Partitioners } from './partitioners.ts'
 import { totalTimeMs } from './retry.ts'
@@ -52,7 +54,7 @@ export function createProducer(
     throw new KafkaJSNonRetriableError('Idempotent producer must allow retries to protect against transient errors')
   }
   const pool = new ProducerPool(client, options)
-  return {
+  const producer: Producer = {
     events: EVENTS,
     on: (name, listener) => client.events.on(name, listener as (event: unknown) => void),
     logger: () => client.logger,
@@ -66,6 +68,8 @@ export function createProducer(
     sendBatch: (batch) => pool.send(batch),
     transaction: async () => await pool.transaction(),
   }
+  clusterViews.set(producer, client.cluster)
+  return producer
 }
 
 function toProducerBatch({ topic, messages, ...options }: TopicMessages & ProducerBatch): ProducerBatch {
@@ -100,8 +104,9 @@ class ProducerPool {
   }
 
   async send(batch: ProducerBatch): Promise<RecordMetadata[]> {
-    const { acks = -1, timeout } = batch
-    const { idempotent = false } = this.#options
+    const acks = integerOf('acks', batch.acks) ?? -1
+    const timeout = integerOf('timeout', batch.timeout)
+    const idempotent = flagOf(this.#options.idempotent, false)
     if (idempotent && acks !== -1) {
       throw new KafkaJSNonRetriableError(
         "Not requiring ack for all messages invalidates the idempotent producer's EoS guarantees",
@@ -113,20 +118,21 @@ class ProducerPool {
       throw new KafkaJSNonRetriableError(message)
     }
     try {
-      const { engine, retry } = this.#client
+      const { engine } = this.#client
       const producer = this.#producer(engine, timeout === undefined ? acks : `${acks}/${timeout}`, () => ({
         acks: acks === -1 ? 'all' : (acks as 0 | 1),
         idempotent,
-        ...(timeout === undefined ? {} : { deliveryTimeoutMs: totalTimeMs(retry, timeout) }),
+        ...(timeout ? { deliveryTimeoutMs: this.#deliveryTimeoutMs(timeout) } : {}),
       }))
       return await this.#sendTo(engine, batch, producer)
     } catch (error) {
-      throw kafkaJsError(error)
+      throw reconnectError(this.#client.convertError(error))
     }
   }
 
   async transaction(): Promise<Transaction> {
-    const { transactionalId, transactionTimeout } = this.#options
+    const { transactionalId } = this.#options
+    const transactionTimeout = integerOf('transactionTimeout', this.#options.transactionTimeout)
     if (!transactionalId) {
       throw new KafkaJSNonRetriableError('Must provide transactional id for transactional producer')
     }
@@ -145,7 +151,7 @@ class ProducerPool {
         try {
           return await work()
         } catch (error) {
-          throw kafkaJsError(error)
+          throw reconnectError(this.#client.convertError(error))
         }
       }
       const send = (create: () => ProducerBatch): Promise<RecordMetadata[]> =>
@@ -199,17 +205,24 @@ class ProducerPool {
   ): EngineProducer {
     let producer = this.#producers.get(name)
     if (producer === undefined) {
-      const { allowAutoTopicCreation = true } = this.#options
-      const { callTimeoutMs } = this.#client
-      producer = new EngineProducer(engine, { allowAutoTopicCreation, deliveryTimeoutMs: callTimeoutMs, ...options() })
+      const allowAutoTopicCreation = flagOf(this.#options.allowAutoTopicCreation, true)
+      const deliveryTimeoutMs = this.#deliveryTimeoutMs(this.#client.requestTimeoutMs)
+      producer = new EngineProducer(engine, { allowAutoTopicCreation, deliveryTimeoutMs, ...options() })
       this.#producers.set(name, producer)
     }
     return producer
   }
 
+  /** Long enough for every attempt to time out, so that `retry` decides when a send fails. */
+  #deliveryTimeoutMs(attemptTimeoutMs: number): number {
+    const { retry } = this.#client
+    return totalTimeMs(retry, (Math.max(0, retry.retries) + 1) * attemptTimeoutMs)
+  }
+
   async #sendTo(engine: Engine, batch: ProducerBatch, target: BatchSender): Promise<RecordMetadata[]> {
-    const { topicMessages = [], compression = 0, acks } = batch
-    const codec = { compression: CODECS[compression]! }
+    const { topicMessages = [], compression } = batch
+    const acks = integerOf('acks', batch.acks)
+    const codec = { compression: CODECS[integerOf('compression', compression) ?? 0]! }
     if (topicMessages.length === 1) {
       const stored = await this.#sendTopic(engine, topicMessages[0]!, target, codec)
       return acks === 0 ? [] : byPartition(stored)
@@ -227,7 +240,7 @@ class ProducerPool {
     target: BatchSender,
     codec: { readonly compression: CompressionName },
   ): Promise<EngineRecordMetadata[]> {
-    const { allowAutoTopicCreation = true } = this.#options
+    const allowAutoTopicCreation = flagOf(this.#options.allowAutoTopicCreation, true)
     const info = engine.metadata.topic(topic) ?? (await engine.topics([topic], { create: allowAutoTopicCreation }))[0]!
     return await target.sendBatch(topic, this.#records(info, messages), codec)
   }
@@ -236,10 +249,10 @@ class ProducerPool {
     const metadata = partitionMetadata(partitions)
     return messages.map((message) => {
       const { key = null, value, headers, timestamp } = message
-      const partition = this.#partitioner({ topic: name, partitionMetadata: metadata, message })
+      const partition = Number(this.#partitioner({ topic: name, partitionMetadata: metadata, message }))
       const record: { -readonly [Name in keyof EngineRecord]: EngineRecord[Name] } = { key, value, partition }
-      if (headers !== undefined) record.headers = headersOf(headers)
-      if (timestamp !== undefined) record.timestamp = Number(timestamp)
+      if (headers) record.headers = headersOf(headers)
+      if (timestamp) record.timestamp = Number(timestamp)
       return record
     })
   }

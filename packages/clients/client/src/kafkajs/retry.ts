@@ -1,7 +1,9 @@
 import type { Clock, Random } from '@ottla/base'
 import { sleep } from '@ottla/base'
 import { reasonOf } from './convert-error.ts'
+import { environment } from './environment.ts'
 import { KafkaJSError, KafkaJSNumberOfRetriesExceeded } from './errors.ts'
+import { numberOf } from './loose-values.ts'
 import type { RetryOptions } from './types/client.ts'
 
 /** The `retry` options of KafkaJS, with its defaults. Times are in ms. */
@@ -11,30 +13,40 @@ export interface Retry {
   readonly factor: number
   readonly multiplier: number
   readonly retries: number
+  readonly restartOnFailure?: RetryOptions['restartOnFailure']
 }
 
+const DEFAULTS = { maxRetryTime: 30_000, initialRetryTime: 300, factor: 0.2, multiplier: 2, retries: 5 }
+/** KafkaJS's defaults with NODE_ENV=test. The timeouts of applications' tests depend on them. */
+const TEST_DEFAULTS = { maxRetryTime: 1000, initialRetryTime: 50, factor: 0.02, multiplier: 1.5, retries: 15 }
+
+/** Later options override earlier ones. */
 export function retryOf(...options: readonly (RetryOptions | undefined)[]): Retry {
   const chosen = options.reduce<RetryOptions>((all, one) => ({ ...all, ...one }), {})
+  const defaults = environment('NODE_ENV') === 'test' ? TEST_DEFAULTS : DEFAULTS
+  const valueOf = (name: keyof typeof DEFAULTS): number => numberOf(`retry.${name}`, chosen[name]) ?? defaults[name]
   return {
-    maxRetryTime: chosen.maxRetryTime ?? 30_000,
-    initialRetryTime: chosen.initialRetryTime ?? 300,
-    factor: chosen.factor ?? 0.2,
-    multiplier: chosen.multiplier ?? 2,
-    retries: chosen.retries ?? 5,
+    maxRetryTime: valueOf('maxRetryTime'),
+    initialRetryTime: valueOf('initialRetryTime'),
+    factor: valueOf('factor'),
+    multiplier: valueOf('multiplier'),
+    retries: valueOf('retries'),
+    restartOnFailure: chosen.restartOnFailure,
   }
 }
 
-/**
- * Converts `retry` to a time limit in ms. KafkaJS limits the number of attempts, but this client limits the total time.
- * The result is the sum of all pauses and the time for one request.
- */
-export function totalTimeMs(retry: Retry, requestTimeoutMs: number): number {
-  let total = requestTimeoutMs
-  let wait = retry.initialRetryTime
-  for (let left = Math.min(retry.retries, MAX_COUNTED_RETRIES); left > 0 && total < MAX_TOTAL_TIME_MS; left--) {
-    total += wait
-    wait = Math.min(wait * retry.multiplier, retry.maxRetryTime)
-  }
+/** The pause in ms after the attempt `retryCount`. `jitter` is between 0 and 1, and 0.5 gives the nominal time. */
+export function retryTimeOf(retry: Retry, retryCount: number, jitter = 0.5): number {
+  const growth = Math.min(retry.multiplier ** retryCount, Number.MAX_SAFE_INTEGER)
+  const time = Math.ceil(retry.initialRetryTime * growth * (1 + retry.factor * (2 * jitter - 1)))
+  return retryCount === 0 ? time : Math.min(time, retry.maxRetryTime)
+}
+
+/** A time limit in ms that leaves room for all pauses of `retry`, and for `requestsMs` of waiting for responses. */
+export function totalTimeMs(retry: Retry, requestsMs: number): number {
+  if (retry.retries > MAX_COUNTED_RETRIES) return MAX_TOTAL_TIME_MS
+  let total = requestsMs
+  for (let retryCount = 0; retryCount < retry.retries; retryCount++) total += retryTimeOf(retry, retryCount, 1)
   return Math.min(total, MAX_TOTAL_TIME_MS)
 }
 
@@ -47,10 +59,8 @@ export async function withRetries<T>(
   world: { readonly clock: Clock; readonly random: Random },
   retry: Retry,
   work: () => Promise<T>,
-  onFailure: (reason: Error, progress: object) => void = () => {},
+  options: { readonly signal?: AbortSignal; readonly onFailure?: (reason: Error, progress: object) => void },
 ): Promise<T> {
-  const jittered = (time: number): number => time * (1 - retry.factor + 2 * retry.factor * world.random.float())
-  let retryTime = jittered(retry.initialRetryTime)
   for (let retryCount = 0; ; retryCount++) {
     try {
       return await work()
@@ -58,10 +68,11 @@ export async function withRetries<T>(
       const reason = reasonOf(error)
       // Unconverted errors come from application callbacks, and are not retried.
       if (reason === error || !(reason instanceof KafkaJSError) || !reason.retriable) throw reason
-      onFailure(reason, { retryCount, retryTime })
+      const retryTime = retryTimeOf(retry, retryCount, world.random.float())
+      options.onFailure?.(reason, { retryCount, retryTime })
       if (retryCount >= retry.retries) throw new KafkaJSNumberOfRetriesExceeded(reason, { retryCount, retryTime })
-      await sleep(world.clock, retryTime)
-      retryTime = Math.min(jittered(retryTime) * retry.multiplier, retry.maxRetryTime)
+      await sleep(world.clock, retryTime, options.signal)
+      if (options.signal?.aborted === true) throw reason
     }
   }
 }

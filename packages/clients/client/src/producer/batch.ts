@@ -58,6 +58,8 @@ export class Batch {
   identity: BatchIdentity = NO_IDENTITY
   inFlight = false
   attempts = 0
+  /** The failures that count against a retry policy. */
+  failures = 0
   lastError: Error | null = null
   onSettled: (() => void)[] = []
 
@@ -84,7 +86,7 @@ export class Batch {
 
   /** Adds a record. Returns false if the batch would become larger than `limit`. The first record always fits. */
   append(record: EncodedRecord, limit: number, pendingSend: PendingSend, index: number): boolean {
-    if (this.#sealed !== null) return false
+    if (this.#sealed !== null || this.failures > 0) return false
     const { key, value, headers, timestamp } = record
     if (this.#count === 0) this.#baseTimestamp = timestamp
     const delta = difference(timestamp, this.#baseTimestamp)

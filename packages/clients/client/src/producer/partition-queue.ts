@@ -208,7 +208,7 @@ export class PartitionQueue {
 const MAX_EPOCH = 32_767
 
 /** Errors that indicate a sequence gap before the batch. */
-const SEQUENCE_GAP_ERRORS: ReadonlySet<number> = new Set([
+export const SEQUENCE_GAP_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
   ErrorCode.INVALID_PRODUCER_EPOCH,

@@ -10,11 +10,11 @@ import {
 } from '@ottla/protocol'
 import { anyBroker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
-import { KafkaError, toKafkaError } from '../errors.ts'
+import { brokerError, KafkaError, toKafkaError } from '../errors.ts'
 import type { Batch } from './batch.ts'
 import { deliveryTimeout } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
-import type { BatchOutcome, PartitionQueue } from './partition-queue.ts'
+import { type BatchOutcome, type PartitionQueue, SEQUENCE_GAP_ERRORS } from './partition-queue.ts'
 import { type ProducerId, Transactions } from './transactions.ts'
 
 interface InFlightBatch {
@@ -205,7 +205,11 @@ export class Sender {
     const leader = this.#engine.metadata.leader(queue.topic, queue.index)
     if (leader !== null) queue.writeTo(this.#engine.metadata.topic(queue.topic)!.id)
     if (leader !== null && this.#engine.metadata.brokers.has(leader.leader)) return leader.leader
-    queue.notBefore = now + RETRY_MS
+    if (this.#engine.options.retryPolicy !== undefined) {
+      const details = { request: 'Produce', topic: queue.topic, partition: queue.index }
+      this.#applyRetryPolicy(queue, queue.next!, brokerError(ErrorCode.LEADER_NOT_AVAILABLE, null, details))
+    }
+    queue.notBefore = Math.max(queue.notBefore, now + RETRY_MS)
     this.#refresh(queue.topic)
     return null
   }
@@ -354,6 +358,8 @@ export class Sender {
     const retry = queue.handleResponse(batch, outcome)
     if (retry === null) return
     this.#backOff(queue, batch)
+    // A sequence gap is the consequence of another batch's failure.
+    if (!SEQUENCE_GAP_ERRORS.has(errorCode)) this.#applyRetryPolicy(queue, batch, retry)
     if (errorInfo(errorCode).refresh !== 'metadata') return
     const known = this.#engine.metadata.learnLeader(
       queue.topic,
@@ -371,8 +377,12 @@ export class Sender {
     const failure = toKafkaError(error, { request: 'Produce', ...address })
     for (const { queue, batch } of batches) {
       queue.handleNoResponse(batch, failure)
-      if (failure instanceof KafkaError && failure.retriable) this.#backOff(queue, batch)
-      else queue.failBatch(batch, failure)
+      if (failure instanceof KafkaError && failure.retriable) {
+        this.#backOff(queue, batch)
+        this.#applyRetryPolicy(queue, batch, failure)
+      } else {
+        queue.failBatch(batch, failure)
+      }
     }
     for (const topic of new Set(batches.map(({ queue }) => queue.topic))) this.#refresh(topic)
   }
@@ -380,6 +390,15 @@ export class Sender {
   #backOff(queue: PartitionQueue, batch: Batch): void {
     const { clock, random } = this.#engine.world
     queue.notBefore = clock.monotonic() + backoffMs(batch.attempts - 1, RETRY_MS, MAX_RETRY_MS, random)
+  }
+
+  /** If the engine has a retry policy, it replaces the default backoff or fails the batch. */
+  #applyRetryPolicy(queue: PartitionQueue, batch: Batch, error: Error): void {
+    const { options, world } = this.#engine
+    if (options.retryPolicy === undefined) return
+    const delayMs = options.retryPolicy(batch.failures++)
+    if (delayMs === null) queue.failBatch(batch, error)
+    queue.notBefore = world.clock.monotonic() + (delayMs ?? 0)
   }
 
   #wakeAt(at: number): void {

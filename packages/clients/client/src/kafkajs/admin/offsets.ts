@@ -39,7 +39,11 @@ export async function resolveSymbolicOffsets(
   topic: string,
   entries: readonly SeekEntry[],
 ): Promise<{ topic: string; partition: number; offset: number }[]> {
-  const requested = entries.map(({ partition, offset }) => ({ topic, partition, offset: Number(offset) }))
+  const requested = entries.map(({ partition, offset }) => ({
+    topic,
+    partition: Number(partition),
+    offset: Number(offset),
+  }))
   for (const [number, position] of [
     [LATEST_OFFSET, 'end'],
     [EARLIEST_OFFSET, 'start'],

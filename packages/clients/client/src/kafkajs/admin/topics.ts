@@ -48,7 +48,7 @@ export async function createTopics(engine: Engine, options: Options<'createTopic
     throw new KafkaJSAggregateError('Topic creation errors', errors)
   }
   const names = topics.map(({ topic }) => topic)
-  if (waitForLeaders && !validateOnly) await awaitLeaders(engine, names, timeout)
+  if (waitForLeaders && !validateOnly) await awaitLeaders(engine, names, Number(timeout))
   return true
 }
 
@@ -91,11 +91,15 @@ export async function createPartitions(engine: Engine, options: Options<'createP
   checkTopics(topicPartitions, 'topic partitions')
   const topics = topicPartitions.map(({ topic, count, assignments }) => ({
     name: topic,
-    count,
+    count: Number(count),
     assignments: assignments?.map((brokerIds) => ({ brokerIds, unknownTags: null })) ?? null,
     unknownTags: null,
   }))
-  const body = CreatePartitionsRequestType.create({ topics, timeoutMs: timeout, validateOnly })
+  const body = CreatePartitionsRequestType.create({
+    topics,
+    timeoutMs: Number(timeout),
+    validateOnly: Boolean(validateOnly),
+  })
   const response = await engine.call(CreatePartitionsRequestType, body, controller, {
     errorOf: ({ results }) => notController(results),
   })
@@ -134,7 +138,11 @@ export async function deleteTopicRecords(
     const error = new KafkaJSBrokerNotFound('Could not find the leader for the partition', { retriable: false })
     throw new KafkaJSDeleteTopicRecordsError({ topic, partitions: missing.map((one) => ({ ...one, error })) })
   }
-  const before = partitions.map(({ partition, offset }) => ({ topic, partition, offset: Number(offset) }))
+  const before = partitions.map(({ partition, offset }) => ({
+    topic,
+    partition: Number(partition),
+    offset: Number(offset),
+  }))
   const { succeeded: starts } = await partial(new Offsets(engine).list(before, 'start'))
   for (const { partition, offset } of partitions) {
     const start = starts.find((one) => one.partition === partition)?.offset ?? 0

@@ -1,11 +1,14 @@
 import { describeGroup } from '../admin/groups.ts'
 import { Client } from '../client.ts'
-import { kafkaJsError } from '../convert-error.ts'
+import { clusterViews } from '../cluster-view.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { withFields } from '../logger.ts'
+import { integerOf } from '../loose-values.ts'
+import { retryOf } from '../retry.ts'
 import type { KafkaConfig, Logger } from '../types/client.ts'
 import type { Consumer, ConsumerConfig, ConsumerEvents } from '../types/consumer.ts'
 import { checkCommit, checkSeek, checkSelection } from './check.ts'
+import { runOptions } from './options.ts'
 import { Session } from './session.ts'
 
 const EVENTS: ConsumerEvents = {
@@ -29,7 +32,8 @@ const EVENTS: ConsumerEvents = {
 
 export function createConsumer(config: KafkaConfig, root: Logger, options: ConsumerConfig, tracing: boolean): Consumer {
   if (!options?.groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.')
-  const { heartbeatInterval = 3000, sessionTimeout = 30_000 } = options
+  const heartbeatInterval = integerOf('heartbeatInterval', options.heartbeatInterval) ?? 3000
+  const sessionTimeout = integerOf('sessionTimeout', options.sessionTimeout) ?? 30_000
   if (heartbeatInterval >= sessionTimeout) {
     throw new KafkaJSNonRetriableError(
       `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
@@ -47,10 +51,13 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
     maxInFlightRequests,
     tracing,
     onRequest: (apiKey, address) => session.handleRequest(apiKey, address),
+    onConnectionFailure: () => session.handleConnectionFailure(),
     onExchange: (exchange) => session.handleExchange(exchange),
   })
-  const session = new Session(client, options)
-  return {
+  // Without its own `retry`, a KafkaJS consumer retries its handler five times, whatever the client's `retries`.
+  const handlerRetry = retryOf(config.retry, retry === undefined ? { retries: 5 } : retry)
+  const session = new Session(client, options, handlerRetry)
+  const consumer: Consumer = {
     events: EVENTS,
     on: (name, listener) => client.events.on(name, listener as (event: unknown) => void),
     logger: () => client.logger,
@@ -60,20 +67,20 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
       client.disconnect()
     },
     subscribe: async (subscription) => session.subscribe(subscription),
-    run: async (runConfig = {}) => await session.run(runConfig),
+    run: async (runConfig = {}) => await session.run(runOptions(runConfig)),
     stop: () => session.stop(),
-    commitOffsets: async (offsets) => {
+    commitOffsets: async (offsets = []) => {
       checkCommit(offsets)
       const positions = offsets.map(({ topic, partition, offset, metadata }) => {
         return { topic, partition: Number(partition), offset: Number(offset), ...(metadata ? { metadata } : {}) }
       })
       await session.commit(positions).catch((error: unknown) => {
-        throw kafkaJsError(error)
+        throw client.convertError(error)
       })
     },
     seek: (position) => {
       checkSeek(position)
-      session.seek(position)
+      session.seek({ ...position, partition: Number(position.partition) })
     },
     describeGroup: () => client.run((engine) => describeGroup(engine, options.groupId)),
     pause: (topics) => {
@@ -86,4 +93,6 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
     },
     paused: () => session.paused,
   }
+  clusterViews.set(consumer, client.cluster)
+  return consumer
 }

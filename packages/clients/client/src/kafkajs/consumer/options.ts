@@ -1,6 +1,7 @@
 import type { ConsumerOptions } from '../../consumer/options.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { PartitionAssigners } from '../assigners.ts'
+import { flagOf, integerOf } from '../loose-values.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerConfig, ConsumerRunConfig } from '../types/consumer.ts'
 import { assignorOf } from './assignor.ts'
@@ -16,23 +17,39 @@ export function engineOptions(
 ): ConsumerOptions<string | RegExp> {
   const { groupId, partitionAssigners = [PartitionAssigners.roundRobin] } = options
   const { names, topics } = subscriptions
+  const integer = (name: keyof ConsumerConfig): number | undefined => integerOf(name, options[name])
   return {
     topics,
     groupId,
     partitionAssignors: partitionAssigners.map((create) => assignorOf(create, engine, groupId, names, logger)),
-    sessionTimeoutMs: options.sessionTimeout ?? 30_000,
-    rebalanceTimeoutMs: options.rebalanceTimeout ?? 60_000,
-    heartbeatIntervalMs: options.heartbeatInterval ?? 3000,
-    allowAutoTopicCreation: options.allowAutoTopicCreation ?? true,
-    isolationLevel: options.readUncommitted === true ? 'read_uncommitted' : 'read_committed',
+    sessionTimeoutMs: integer('sessionTimeout') ?? 30_000,
+    rebalanceTimeoutMs: integer('rebalanceTimeout') ?? 60_000,
+    heartbeatIntervalMs: integer('heartbeatInterval') ?? 3000,
+    allowAutoTopicCreation: flagOf(options.allowAutoTopicCreation, true),
+    isolationLevel: options.readUncommitted ? 'read_uncommitted' : 'read_committed',
     clientRack: options.rackId ?? '',
-    fetchMinBytes: options.minBytes ?? 1,
-    fetchMaxWaitMs: options.maxWaitTimeInMs ?? 5000,
-    fetchMaxBytes: options.maxBytes ?? 10 * 1024 * 1024,
-    maxPartitionFetchBytes: options.maxBytesPerPartition ?? 1024 * 1024,
+    fetchMinBytes: integer('minBytes') ?? 1,
+    fetchMaxWaitMs: integer('maxWaitTimeInMs') ?? 5000,
+    fetchMaxBytes: integer('maxBytes') ?? 10 * 1024 * 1024,
+    maxPartitionFetchBytes: integer('maxBytesPerPartition') ?? 1024 * 1024,
     autoOffsetReset: (topic) => subscriptions.startOf(topic),
     autoCommit: run.autoCommit ?? true,
     // Batches are committed as they finish, so the periodic commit only covers offsets set by `seek`.
-    autoCommitIntervalMs: run.autoCommitInterval ?? 5000,
+    autoCommitIntervalMs: run.autoCommitInterval || 5000,
+  }
+}
+
+/** Coerces the argument of `run` as KafkaJS does. */
+export function runOptions(run: ConsumerRunConfig): ConsumerRunConfig {
+  const integer = (name: keyof ConsumerRunConfig): number | undefined => integerOf(name, run[name])
+  const { eachMessage, eachBatch } = run
+  return {
+    ...(eachMessage && { eachMessage }),
+    ...(eachBatch && { eachBatch }),
+    autoCommit: flagOf(run.autoCommit, true),
+    eachBatchAutoResolve: flagOf(run.eachBatchAutoResolve, true),
+    autoCommitInterval: integer('autoCommitInterval') ?? null,
+    autoCommitThreshold: integer('autoCommitThreshold') ?? null,
+    partitionsConsumedConcurrently: integer('partitionsConsumedConcurrently') ?? 1,
   }
 }

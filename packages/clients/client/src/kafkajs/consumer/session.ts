@@ -7,13 +7,17 @@ import type { OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { Spans } from '../../tracing/spans.ts'
 import type { Client } from '../client.ts'
-import { reasonOf } from '../convert-error.ts'
+import { reasonOf, reconnectError } from '../convert-error.ts'
 import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts'
+import { integerOf } from '../loose-values.ts'
+import { type Retry, retryTimeOf } from '../retry.ts'
 import type { ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import type { TopicPartitionOffset, TopicPartitions } from '../types/offsets.ts'
+import { finalError, isRestartable } from './crash.ts'
 import { FetchEvents } from './fetch-events.ts'
 import { Handler, reportSkipped } from './handler.ts'
 import { engineOptions } from './options.ts'
+import { OutageMonitor } from './outage-monitor.ts'
 import { Pauses } from './pauses.ts'
 import { offsetsOf, Progress } from './progress.ts'
 import { Subscriptions } from './subscriptions.ts'
@@ -24,12 +28,14 @@ type Selection = { topic: string; partitions?: number[] }[]
 export class Session {
   readonly #client: Client<ConsumerEvents>
   readonly #options: ConsumerConfig
+  readonly #handlerRetry: Retry
   readonly #subscriptions = new Subscriptions()
   readonly #pauses = new Pauses()
   /** The offsets of `seek` calls for partitions that the consumer does not have yet. */
   readonly #pendingSeeks = new Map<string, TopicPartitionOffset>()
   readonly #progress: Progress
   #consumer: EngineConsumer | null = null
+  #outageMonitor: OutageMonitor | null = null
   #restartTimer: Timer | null = null
   /** Resolves when the previous consumer has closed. */
   #closing: Promise<void> = Promise.resolve()
@@ -39,10 +45,13 @@ export class Session {
   #fetchEvents: FetchEvents | null = null
   /** False if the application has no message handler. */
   #hasHandler = true
+  /** CONNECT waits for a broker's response, or health checks would recover with each restart during an outage. */
+  #isConnectPending = false
   #rebalanceStartedAt = 0
   #onJoined: () => void = () => {}
 
-  constructor(client: Client<ConsumerEvents>, options: ConsumerConfig) {
+  constructor(client: Client<ConsumerEvents>, options: ConsumerConfig, handlerRetry: Retry) {
+    this.#handlerRetry = handlerRetry
     this.#client = client
     this.#options = options
     this.#progress = new Progress(client.world.clock)
@@ -87,6 +96,8 @@ export class Session {
 
   #close(consumer: EngineConsumer): Promise<void> {
     this.#consumer = null
+    this.#outageMonitor?.close()
+    this.#outageMonitor = null
     this.#fetchEvents?.close()
     this.#fetchEvents = null
     const closed = consumer.close().then(() => {
@@ -131,9 +142,17 @@ export class Session {
 
   /** Emits the events that KafkaJS has after responses. */
   handleExchange({ apiKey, address, durationMs }: Exchange): void {
+    if (this.#isConnectPending) {
+      this.#isConnectPending = false
+      this.#emit('CONNECT')
+    }
     if (apiKey === ApiKey.Fetch) this.#fetchEvents?.ended(address, durationMs)
     if (apiKey === ApiKey.Heartbeat && this.#consumer !== null)
       this.#emit('HEARTBEAT', this.#memberFields(this.#consumer))
+  }
+
+  handleConnectionFailure(): void {
+    void this.#outageMonitor?.check()
   }
 
   #requireConsumer(): EngineConsumer {
@@ -163,11 +182,26 @@ export class Session {
       onPartitionsLost: (partitions) => this.#onRevoked(consumer, partitions),
     })
     this.#consumer = consumer
+    let crashed = Promise.resolve()
+    this.#outageMonitor = new OutageMonitor({
+      engine,
+      retry: this.#client.retry,
+      groupId: this.#options.groupId,
+      assignment: () => consumer.assignment,
+      onOutage: (error, isCoordinatorReachable) => {
+        const hasJoined = this.#fetchEvents !== null
+        crashed = this.#crash(consumer, config, hasJoined ? reconnectError(error) : error)
+        // The final commit and LeaveGroup cannot succeed, and their retries would only delay the event.
+        if (!isCoordinatorReachable) engine.close()
+      },
+    })
     logger.info('Starting')
-    this.#emit('CONNECT')
+    this.#isConnectPending = true
     await new Promise<void>((resolve) => {
       this.#onJoined = resolve
-      void this.#consume(consumer, config).finally(resolve)
+      void this.#consume(consumer, config)
+        .then(() => crashed)
+        .finally(resolve)
       // Without topics, the consumer does not join the group.
       if (this.#subscriptions.topics.length === 0) resolve()
     })
@@ -184,7 +218,10 @@ export class Session {
     this.#applyPauses(consumer, consumer.assignment)
     const { groupId, memberId, leaderId = '', assignor = '' } = consumer.groupMetadata
     const memberAssignment: Record<string, number[]> = {}
-    for (const { topic, partition } of consumer.assignment) (memberAssignment[topic] ??= []).push(partition)
+    // KafkaJS lists the topics in the order of their subscription.
+    const { names } = this.#subscriptions
+    const assignment = consumer.assignment.toSorted((a, b) => names.indexOf(a.topic) - names.indexOf(b.topic))
+    for (const { topic, partition } of assignment) (memberAssignment[topic] ??= []).push(partition)
     const payload = {
       groupId,
       memberId,
@@ -196,7 +233,7 @@ export class Session {
     }
     this.#emit('GROUP_JOIN', payload)
     this.#client.logger.namespace('ConsumerGroup').info('Consumer has joined the group', payload)
-    const { maxWaitTimeInMs = 5000 } = this.#options
+    const maxWaitTimeInMs = integerOf('maxWaitTimeInMs', this.#options.maxWaitTimeInMs) ?? 5000
     if (this.#consumer === consumer) this.#fetchEvents ??= new FetchEvents(this.#client, consumer, maxWaitTimeInMs)
     this.#onJoined()
   }
@@ -237,7 +274,8 @@ export class Session {
 
   /** Runs the consumer until `stop`, or until the application's handler has failed as often as `retry` allows. */
   async #consume(consumer: EngineConsumer, config: ConsumerRunConfig): Promise<void> {
-    const { world, retry } = this.#client
+    const { world } = this.#client
+    const retry = this.#handlerRetry
     const isRunning = (): boolean => this.#consumer === consumer
     const handler = new Handler(config, {
       isRunning,
@@ -254,25 +292,22 @@ export class Session {
         return () => this.pause([{ topic, partitions: [partition] }], false)
       },
     })
-    let retryTime = retry.initialRetryTime
     for (let retryCount = 0; isRunning(); retryCount++) {
       try {
         const eachBatch = async (batch: Parameters<Handler['handle']>[0]): Promise<void> => {
           await handler.handle(batch)
           retryCount = 0
-          retryTime = retry.initialRetryTime
         }
-        // The value may be a string from the environment.
-        const concurrency = Number(config.partitionsConsumedConcurrently ?? 1)
+        const concurrency = config.partitionsConsumedConcurrently ?? 1
         await consumer.run({ eachBatch, concurrency, autoResolve: false })
       } catch (error) {
         if (!isRunning()) return
         const reason = reasonOf(error)
+        const retryTime = retryTimeOf(retry, retryCount, world.random.float())
         const final = finalError(reason, retryCount, retryTime, retry.retries)
         if (final !== null) return await this.#crash(consumer, config, final)
         this.#client.logger.error(`Error while consuming: ${reason.message}`, { retryCount, retryTime })
         await sleep(world.clock, retryTime)
-        retryTime = Math.min(retryTime * retry.multiplier, retry.maxRetryTime)
       }
     }
   }
@@ -282,14 +317,15 @@ export class Session {
     const { logger, world, retry } = this.#client
     logger.error(`Crash: ${error.name}: ${error.message}`, { groupId, stack: error.stack })
     const stops = this.#stopCount
-    await this.#close(consumer)
+    await this.#close(consumer).catch((reason: unknown) => logger.warn(`Error while stopping: ${String(reason)}`))
     this.#client.disconnect()
     const restart = (await this.#mayRestart(error)) && this.#stopCount === stops
     this.#emit('CRASH', { error, groupId, restart })
     // A listener may have called `stop`.
     if (!restart || this.#stopCount !== stops) return
-    logger.error(`Restarting the consumer in ${retry.initialRetryTime}ms`, { groupId })
-    this.#restartTimer = world.clock.schedule(retry.initialRetryTime, () => {
+    const retryTime = error instanceof KafkaJSNumberOfRetriesExceeded ? error.retryTime : retry.initialRetryTime
+    logger.error(`Restarting the consumer in ${retryTime}ms`, { groupId })
+    this.#restartTimer = world.clock.schedule(retryTime, () => {
       if (this.#consumer !== null) return
       this.#client.reopen()
       this.#start(config).catch((reason: unknown) => logger.error(`Restart failed: ${String(reason)}`, { groupId }))
@@ -297,10 +333,10 @@ export class Session {
   }
 
   async #mayRestart(error: KafkaJSError): Promise<boolean> {
-    if (!(error instanceof KafkaJSNumberOfRetriesExceeded)) return false
-    const { restartOnFailure } = this.#options.retry ?? {}
+    if (!isRestartable(error)) return false
+    const { restartOnFailure } = this.#handlerRetry
     try {
-      return restartOnFailure === undefined || (await restartOnFailure(error))
+      return !restartOnFailure || (await restartOnFailure(error))
     } catch (failure) {
       this.#client.logger.error('`restartOnFailure` has failed, so the consumer restarts', { error: String(failure) })
       return true
@@ -312,13 +348,4 @@ export class Session {
 function startOf({ offset }: TopicPartitionOffset): number | 'earliest' | 'latest' {
   const number = Number(offset)
   return number === -1 ? 'latest' : number === -2 ? 'earliest' : number
-}
-
-/** Returns null if another attempt may succeed. */
-function finalError(reason: Error, retryCount: number, retryTime: number, retries: number): KafkaJSError | null {
-  const isBug = ['RangeError', 'ReferenceError', 'SyntaxError', 'TypeError'].includes(reason.name)
-  if (isBug || (reason as Partial<KafkaJSError>).retriable === false) {
-    return new KafkaJSNonRetriableError(reason, { cause: reason })
-  }
-  return retryCount < retries ? null : new KafkaJSNumberOfRetriesExceeded(reason, { retryCount, retryTime })
 }

@@ -36,6 +36,6 @@ export class Subscriptions {
     const found = this.#all.findLast(({ topic }) =>
       typeof topic === 'string' ? topic === name : name.search(topic) >= 0,
     )
-    return found?.fromBeginning === true ? 'earliest' : 'latest'
+    return found?.fromBeginning ? 'earliest' : 'latest'
   }
 }

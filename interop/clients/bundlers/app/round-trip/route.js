@@ -1,0 +1,5 @@
+import { roundTrip } from '../../round-trip.mjs'
+
+export async function POST() {
+  return Response.json(await roundTrip())
+}

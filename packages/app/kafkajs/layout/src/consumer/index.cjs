@@ -1,0 +1,2 @@
+// dd-trace and OpenTelemetry wrap this function to associate its result with the `cluster` of its argument.
+module.exports = ({ consumer }) => consumer
