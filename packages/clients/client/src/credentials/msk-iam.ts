@@ -12,8 +12,11 @@ interface SignedToken {
 
 /** The functions of the package `aws-msk-iam-sasl-signer-js` that the client calls. */
 export interface MskSigner {
+  /** Signs with the default credential chain. */
   generateAuthToken(options: { region: string; awsRoleSessionName?: string }): Promise<SignedToken>
+  /** Signs with the credentials of a named profile. */
   generateAuthTokenFromProfile(options: { region: string; awsProfileName: string }): Promise<SignedToken>
+  /** Assumes a role through STS, and signs with its credentials. */
   generateAuthTokenFromRole(options: {
     region: string
     awsRoleArn: string
