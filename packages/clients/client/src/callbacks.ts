@@ -1,5 +1,6 @@
 /** Helpers for calling application code, which may throw, reject, or be async where its type says otherwise. */
-import { KafkaError, toError } from './errors.ts'
+import { NetworkError } from '@ottla/base'
+import { isNonRetriable, isOutage, KafkaError, toError } from './errors.ts'
 
 /** `instanceof Promise` would miss the promises of libraries such as Prisma and Bluebird, and those of other realms. */
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
@@ -24,5 +25,25 @@ export function notify(listener: () => unknown, onError: (error: Error) => void)
     onRejection(listener(), onError)
   } catch (error) {
     onError(toError(error))
+  }
+}
+
+/**
+ * Classifies the failure of a function that a connection depends on. Such functions usually call a remote service, so
+ * the failure counts as a retriable network error unless it is marked as permanent.
+ */
+export function providerError(name: string, thrown: unknown): Error {
+  const error = toError(thrown)
+  const isPermanent = isNonRetriable(thrown) || (thrown as { readonly retriable?: unknown } | null)?.retriable === false
+  if (isPermanent || isOutage(error)) return error
+  return new NetworkError(`\`${name}\` threw: ${error.message}`, 'EPROVIDER', error)
+}
+
+/** Rejects with a `providerError`. */
+export async function callProvider<T>(name: string, provide: () => T | Promise<T>): Promise<T> {
+  try {
+    return await provide()
+  } catch (error) {
+    throw providerError(name, error)
   }
 }

@@ -54,6 +54,33 @@ export class KafkaError extends Error {
 }
 
 /**
+ * Throw it if another attempt is useless. From `eachRecord`, it sends the record straight to the dead letter topic.
+ * From a function that provides credentials or broker addresses, it fails the waiting calls.
+ */
+export class NonRetriableError extends Error {
+  override name = 'NonRetriableError'
+}
+
+/** Also compares the name, because an application can have two copies of this package. */
+export function isNonRetriable(error: unknown): boolean {
+  return error instanceof NonRetriableError || (error as Error | null)?.name === 'NonRetriableError'
+}
+
+/** True if the call failed only because a broker or coordinator was unavailable. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof KafkaError && error.retriable && OUTAGE_ERRORS.has(error.errorCode)
+}
+
+const OUTAGE_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.NETWORK_EXCEPTION,
+  ErrorCode.REQUEST_TIMED_OUT,
+  ErrorCode.BROKER_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.NOT_COORDINATOR,
+])
+
+/**
  * Creates the error for an error code from a broker. `serverMessage` is the message in the response, if there is one.
  */
 export function brokerError(
@@ -120,17 +147,15 @@ function networkFailure(error: NetworkError, what: string, details: KafkaErrorDe
   return new KafkaError(timedOut ? 'REQUEST_TIMED_OUT' : 'NETWORK_EXCEPTION', message, {
     ...details,
     errorCode,
-    retriable: !FATAL_NETWORK_ERRORS.includes(error.code),
+    retriable: !FATAL_NETWORK_ERRORS.includes(error.code) && !CERTIFICATE_ALERT.test(error.code),
     cause: error,
   })
 }
 
-const FATAL_NETWORK_ERRORS: readonly string[] = [
-  'EPROTO',
-  'ETLS',
-  'EMSGSIZE',
-  'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED',
-]
+const FATAL_NETWORK_ERRORS: readonly string[] = ['EPROTO', 'ETLS', 'EMSGSIZE']
+
+/** In TLS 1.3, a broker rejects a client certificate only after the client has finished its handshake. */
+const CERTIFICATE_ALERT = /_ALERT_(\w*CERTIFICATE\w*|UNKNOWN_CA)$/
 
 const NETWORK_ADVICE: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'Nothing listens at this address: check host and port, and that the broker runs.',

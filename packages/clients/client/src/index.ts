@@ -49,7 +49,7 @@ export type {
   Subscription,
 } from './consumer/options.ts'
 export type { ConsumerRecord, RecordHeaders } from './consumer/record.ts'
-export { NonRetriableError, type RetryOptions } from './consumer/retry.ts'
+export { type RetryOptions } from './consumer/retry.ts'
 export type { RunOptions } from './consumer/run.ts'
 export { type ClientCredentialsOptions, oauthClientCredentials } from './credentials/client-credentials.ts'
 export { type MskIamOptions, type MskSigner, mskIam } from './credentials/msk-iam.ts'
@@ -57,7 +57,8 @@ export type { DeadLetter } from './dead-letters/read.ts'
 export type { RedriveOptions, RedriveResult } from './dead-letters/redrive.ts'
 export { type TopicPartition } from './engine/call-leaders.ts'
 export type { BrokerInfo, PartitionInfo, TopicInfo } from './engine/metadata.ts'
-export { type ClientErrorName, KafkaError, type KafkaErrorDetails } from './errors.ts'
+export type { ConnectionEvent } from './engine/options.ts'
+export { type ClientErrorName, KafkaError, type KafkaErrorDetails, NonRetriableError } from './errors.ts'
 export type { BrokerHealth, ConsumerHealth, Health, HealthOptions } from './health.ts'
 export { Kafka, type KafkaOptions } from './kafka.ts'
 export { partitionOfKey } from './producer/murmur2.ts'
@@ -75,6 +76,7 @@ export {
   type SharedRecord,
   type ShareRunOptions,
 } from './share/share-consumer.ts'
+export type { ClientCertificate } from './tls-callbacks.ts'
 export {
   bytes,
   type Encoded,

@@ -7,6 +7,7 @@ import { Consumer } from './consumer/consumer.ts'
 import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options.ts'
 import { Engine } from './engine/engine.ts'
 import type { ConnectionOptions } from './engine/options.ts'
+import { KafkaError } from './errors.ts'
 import { type ConsumerHealth, type Health, HealthCheck, type HealthOptions } from './health.ts'
 import { nodeWorld } from './node-world.ts'
 import { CLIENT_OPTIONS, CONSUMER_OPTIONS, PRODUCER_OPTIONS, SHARE_CONSUMER_OPTIONS } from './option-names.ts'
@@ -16,6 +17,7 @@ import { type RegistryOptions, registryConnection } from './registry.ts'
 import { checkSaslOptions, TLS_OPTIONS } from './security-options.ts'
 import { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
 import { sampleTopic } from './store/sample-topic.ts'
+import type { ClientCertificate } from './tls-callbacks.ts'
 import type { ClientWorld } from './world.ts'
 
 export interface KafkaOptions extends ConnectionOptions {
@@ -24,6 +26,11 @@ export interface KafkaOptions extends ConnectionOptions {
    * for your own certificate authority, or `cert` and `key` for a client certificate.
    */
   readonly tls?: boolean | TlsOptions
+  /**
+   * Provides the TLS client certificate for each new connection, so that it can be renewed without a restart. It needs
+   * `tls`, and replaces its `cert`, `key` and `pfx`. Failures are retried, except for a `NonRetriableError`.
+   */
+  readonly clientCertificate?: () => ClientCertificate | Promise<ClientCertificate>
   readonly sasl?: SaslOptions
   /**
    * The Schema Registry for the serdes of `ottla/schema`: its URL, or options with authentication and TLS. Producers,
@@ -53,10 +60,12 @@ export class Kafka {
   /** Throws a KafkaError INVALID_ARGUMENT for an unknown option, or a value of the wrong type. */
   constructor(options: KafkaOptions) {
     checkOptions('the client', options, CLIENT_OPTIONS)
-    const { logger, tls = false, sasl, world, registry, ...engineOptions } = options
+    const { logger, tls = false, clientCertificate, sasl, world, registry, ...engineOptions } = options
     if (typeof tls === 'object') checkOptions('`tls`', tls, TLS_OPTIONS)
+    if (clientCertificate !== undefined && (tls === false || (tls !== true && tls.secureContext !== undefined)))
+      throw new KafkaError('INVALID_ARGUMENT', '`clientCertificate` needs `tls`, without a `secureContext`')
     if (sasl !== undefined) checkSaslOptions(sasl)
-    const clientWorld = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
+    const clientWorld = world ?? nodeWorld({ tls, clientCertificate, logger })
     const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, clientWorld) }
     let deadLetters: Producer | undefined
     const sendDeadLetter = ({ topic, ...record }: RuleDeadLetter): Promise<unknown> => {

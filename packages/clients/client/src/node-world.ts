@@ -8,23 +8,35 @@ import {
   stderrLogger,
 } from '@ottla/io-node'
 import { completeCodecs } from './older-node.ts'
+import { type ClientCertificate, withClientCertificate, withGuardedTlsCallbacks } from './tls-callbacks.ts'
 import type { ClientWorld } from './world.ts'
 
 export interface NodeWorldOptions {
-  readonly logger?: Logger | LogLevel
+  readonly logger?: Logger | LogLevel | undefined
   /** True, or options for `tls.connect`: for example `ca`, or `cert` and `key` for a client certificate. */
   readonly tls?: boolean | ConnectionOptions
+  readonly clientCertificate?: (() => ClientCertificate | Promise<ClientCertificate>) | undefined
 }
 
 /** The clock, random numbers, network and logger of a Node process. If `logger` is a level, it logs to stderr. */
 export function nodeWorld(options: NodeWorldOptions = {}): ClientWorld {
-  const { logger, tls } = options
+  const { logger } = options
   completeCodecs()
   return {
     clock: new NodeClock(),
     random: new NodeRandom(),
-    network: new NodeNetwork(tls === undefined || tls === false ? {} : { tls: tls === true ? {} : tls }),
+    network: networkOf(options),
     cryptography: nodeCryptography,
     logger: typeof logger === 'object' ? logger : stderrLogger(logger),
   }
+}
+
+function networkOf({ tls = false, clientCertificate }: NodeWorldOptions): NodeNetwork {
+  if (tls === false) return new NodeNetwork()
+  return new NodeNetwork({
+    tls: () => {
+      const options = tls === true ? {} : withGuardedTlsCallbacks(tls)
+      return clientCertificate === undefined ? options : withClientCertificate(options, clientCertificate)
+    },
+  })
 }

@@ -3,6 +3,7 @@ import { plainFetch, type ConnectionOptions as TlsOptions, tlsFetch, withDefault
 import { checkOptions } from './check-options.ts'
 import { KafkaError } from './errors.ts'
 import { TLS_OPTIONS } from './security-options.ts'
+import { withGuardedTlsCallbacks } from './tls-callbacks.ts'
 
 /** How to reach a Schema Registry. */
 export interface RegistryOptions extends RegistryAddress {
@@ -42,7 +43,7 @@ export function registryConnection(
   const ca = isHttps && typeof brokerTls === 'object' ? brokerTls.ca : undefined
   const tls = ca === undefined ? options.tls : { ca: withDefaultAuthorities(ca), ...options.tls }
   try {
-    return connectRegistry(options, tls === undefined ? plainFetch : tlsFetch(tls))
+    return connectRegistry(options, tls === undefined ? plainFetch : tlsFetch(withGuardedTlsCallbacks(tls)))
   } catch (error) {
     throw invalid((error as Error).message)
   }

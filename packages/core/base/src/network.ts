@@ -4,8 +4,8 @@ export interface Network {
    * Resolves when the port is bound. Port 0 picks a free port. Throws NetworkError EADDRINUSE if the port is in use.
    */
   listen(address: Address, accept: (transport: Transport) => void): Promise<Listener>
-  /** Resolves when connected. */
-  connect(address: Address): Promise<Transport>
+  /** Resolves when connected. `signal` lets a network release an attempt that the caller has abandoned. */
+  connect(address: Address, signal?: AbortSignal): Promise<Transport>
 }
 
 export interface Address {

@@ -1,5 +1,6 @@
 /** Schema Registry connections, created by the client and used by serdes. */
 import type { Clock } from './clock.ts'
+import { untilAborted } from './concurrency.ts'
 import { responseText } from './response-text.ts'
 
 /** HTTP Basic authentication, or a bearer token. A function is called for each request, so it can renew the token. */
@@ -106,12 +107,12 @@ export function connectRegistry(address: RegistryAddress, send: Fetch = (...all)
     kms: address.kms,
     dlqTopics: address.dlqTopics,
     async request(method, path, body) {
+      const signal = AbortSignal.timeout(requestTimeoutMs)
       const headers = {
         'content-type': 'application/vnd.schemaregistry.v1+json',
         ...address.headers,
-        ...(authorization && { authorization: await authorization() }),
+        ...(authorization && { authorization: await untilAborted(Promise.resolve(authorization()), signal) }),
       }
-      const signal = AbortSignal.timeout(requestTimeoutMs)
       const response = await send(url + path, { method, headers, signal, ...(body !== undefined && { body }) })
       return { status: response.status, body: await responseText(response) }
     },

@@ -10,14 +10,15 @@ import {
   stripMapped,
   type Transport,
 } from '@ottla/base'
+import { connectSocket } from './connecting.ts'
 import { type SecureListening, tlsHandshakes } from './secure-server.ts'
 import { CERTIFICATE_REQUIRED_CODE, NodeTransport } from './transport.ts'
 
 export interface NodeNetworkOptions {
-  /** Connecting fails with ETIMEDOUT after this time. The OS default is about two minutes. */
+  /** Connecting fails with ETIMEDOUT after this time, unless the caller passes a signal. Default 30 s. */
   readonly connectTimeoutMs?: number
   /** Options for TLS. If set, outgoing connections use TLS. A function is called for each connection. */
-  readonly tls?: ConnectionOptions | (() => ConnectionOptions)
+  readonly tls?: ConnectionOptions | (() => ConnectionOptions | Promise<ConnectionOptions>)
   /** If set, listeners use TLS. */
   readonly secureListening?: SecureListening
   readonly backlog?: number
@@ -31,7 +32,7 @@ export interface NodeNetworkOptions {
 /** TCP and TLS connections, with TCP_NODELAY for low latency and keep-alive to detect dead peers. */
 export class NodeNetwork implements Network {
   readonly #connectTimeoutMs: number
-  readonly #tls: (() => ConnectionOptions) | null
+  readonly #tls: (() => ConnectionOptions | Promise<ConnectionOptions>) | null
   readonly #secureListening: SecureListening | null
   readonly #backlog: number
   readonly #onAcceptError: (error: NetworkError) => void
@@ -55,7 +56,12 @@ export class NodeNetwork implements Network {
       else if (handshake === null) accept(new NodeTransport(socket))
       else accept(Object.assign(new NodeTransport(socket), { handshake: () => handshake(socket) }))
     }
-    const server = new net.Server({ pauseOnConnect: true, noDelay: true, keepAlive: true }).on('connection', onSocket)
+    const server = new net.Server({
+      pauseOnConnect: true,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS,
+    }).on('connection', onSocket)
     return new Promise((resolve, reject) => {
       const onError = (error: NodeJS.ErrnoException): void =>
         reject(networkError(`listen ${formatAddress(address)}`, error))
@@ -69,62 +75,45 @@ export class NodeNetwork implements Network {
     })
   }
 
-  connect(address: Address): Promise<Transport> {
-    return this.#tls === null ? this.#connectPlain(address) : this.#connectTls(address, this.#tls())
+  async connect(address: Address, signal?: AbortSignal): Promise<Transport> {
+    if (this.#tls !== null) return await this.#connectTls(address, await this.#tls(), signal)
+    const open = (onReady: () => void): net.Socket => {
+      // Pause the socket, so that it does not read before the transport is started.
+      const socket = new net.Socket().pause().connect({ host: address.host, port: address.port })
+      return this.#configure(socket, 'connect', signal).once('connect', onReady)
+    }
+    return await connectSocket(open, (error) => connectError(address, error), signal)
   }
 
-  #connectTls(address: Address, options: ConnectionOptions): Promise<Transport> {
+  #connectTls(address: Address, options: ConnectionOptions, signal: AbortSignal | undefined): Promise<Transport> {
     const { host, port } = address
     // SNI allows only host names, not IP addresses.
     const sni = net.isIP(host) === 0 ? { servername: host } : {}
     // An undefined option would override the server name, and Node's own defaults.
     const defined = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
-    return new Promise((resolve, reject) => {
-      const socket = tls.connect({ host, port, ...sni, ...defined })
-      const fail = (error: NodeJS.ErrnoException): void => {
-        socket.destroy()
-        reject(tlsError(address, error))
-      }
-      socket.once('error', fail)
-      socket.setTimeout(this.#connectTimeoutMs, () =>
-        fail(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })),
-      )
-      socket.once('secureConnect', () => {
-        socket.off('error', fail)
-        socket.setTimeout(0)
-        socket.removeAllListeners('timeout')
-        socket.setNoDelay(true)
-        socket.setKeepAlive(true)
-        resolve(new NodeTransport(socket))
+    // Errors before the handshake, such as those of DNS, say nothing about the TLS configuration.
+    let isHandshaking = options.socket !== undefined
+    const open = (onReady: () => void): net.Socket => {
+      const socket = tls.connect({ host, port, ...sni, ...defined }).once('connect', () => {
+        isHandshaking = true
       })
-    })
+      return this.#configure(socket, 'secureConnect', signal).once('secureConnect', onReady)
+    }
+    return connectSocket(open, (error) => (isHandshaking ? tlsError : connectError)(address, error), signal)
   }
 
-  #connectPlain(address: Address): Promise<Transport> {
-    const socket = new net.Socket()
-    // Pause the socket, so that it does not read before the transport is started.
-    socket.pause()
-    return new Promise((resolve, reject) => {
-      const fail = (error: NodeJS.ErrnoException): void => {
-        socket.destroy()
-        reject(connectError(address, error))
-      }
-      socket.once('error', fail)
-      socket.setTimeout(this.#connectTimeoutMs, () =>
-        fail(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })),
-      )
-      socket.connect({ host: address.host, port: address.port }, () => {
-        socket.off('error', fail)
-        socket.setTimeout(0)
-        socket.setNoDelay(true)
-        socket.setKeepAlive(true)
-        socket.removeAllListeners('timeout')
-        resolve(new NodeTransport(socket))
-      })
+  #configure(socket: net.Socket, readyEvent: string, signal: AbortSignal | undefined): net.Socket {
+    const onTimeout = (): void => void socket.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' }))
+    if (signal === undefined) socket.setTimeout(this.#connectTimeoutMs, onTimeout)
+    return socket.once(readyEvent, () => {
+      socket.setTimeout(0).off('timeout', onTimeout)
+      socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_DELAY_MS)
     })
   }
 }
 
+/** The OS default is two hours, but NAT gateways drop idle connections after a few minutes. */
+const KEEP_ALIVE_DELAY_MS = 60_000
 const DEFAULT_CONNECT_TIMEOUT_MS = 30_000
 const DEFAULT_BACKLOG = 511
 
@@ -163,7 +152,8 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
     const message = `TLS with ${formatAddress(address)}: the other side refuses the connection. It may want a client certificate`
     return new NetworkError(message, CERTIFICATE_REQUIRED_CODE, error)
   }
-  if (/^E[A-Z]+$/.test(code)) return connectError(address, error)
+  // System errors, and failures of an overloaded or restarting peer.
+  if (/^E[A-Z]+$|_ALERT_INTERNAL_ERROR$|_UNEXPECTED_EOF_/.test(error.code ?? '')) return connectError(address, error)
   return new NetworkError(`TLS with ${formatAddress(address)}: ${error.message} (${code})`, 'ETLS', error)
 }
 

@@ -1,6 +1,14 @@
 import type { Socket } from 'node:net'
-import { type Address, formatAddress, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
-import { NodeTransport } from './transport.ts'
+import {
+  type Address,
+  ConnectFailedError,
+  formatAddress,
+  type Listener,
+  type Network,
+  NetworkError,
+  type Transport,
+} from '@ottla/base'
+import { connectSocket } from './connecting.ts'
 
 /** Creates a socket, for example through a proxy, and calls `onConnect` once it is connected. */
 export type SocketFactory = (address: Address, onConnect: () => void) => Socket
@@ -13,24 +21,26 @@ export class SocketNetwork implements Network {
     this.#create = create
   }
 
-  connect(address: Address): Promise<Transport> {
-    return new Promise((resolve, reject) => {
-      const fail = (error: NodeJS.ErrnoException): void => {
-        socket.destroy()
-        const message = `connect ${formatAddress(address)}: ${error.message}`
-        reject(new NetworkError(message, error.code ?? 'EUNKNOWN', error))
+  connect(address: Address, signal?: AbortSignal): Promise<Transport> {
+    const toNetworkError = (error: NodeJS.ErrnoException | undefined): NetworkError =>
+      new ConnectFailedError(`connect ${formatAddress(address)}: ${error?.message}`, error?.code ?? 'EUNKNOWN', error)
+    const open = (onConnect: () => void): Socket => {
+      let socket: Socket
+      try {
+        socket = this.#create(address, onConnect)
+      } catch (error) {
+        throw toNetworkError(error as Error)
       }
-      const socket = this.#create(address, () => {
-        // A factory may call back before it returns.
-        void Promise.resolve().then(() => {
-          socket.off('error', fail)
-          resolve(new NodeTransport(socket))
-        })
-      })
+      if (typeof socket?.pause !== 'function') {
+        // An async factory may still reject.
+        Promise.resolve(socket).catch(() => {})
+        throw new TypeError('the socket factory must return a socket, and must not be async')
+      }
       // Pause, so that nothing is read before the transport starts.
       socket.pause()
-      socket.once('error', fail)
-    })
+      return socket
+    }
+    return connectSocket(open, toNetworkError, signal)
   }
 
   listen(): Promise<Listener> {

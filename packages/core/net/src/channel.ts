@@ -1,13 +1,9 @@
 import {
   type Address,
-  type BufferPool,
   backoffMs,
-  type Clock,
-  ConnectFailedError,
   formatAddress,
   type Logger,
   type LogLevel,
-  type Network,
   NetworkError,
   type PooledBuffer,
   type Random,
@@ -15,29 +11,15 @@ import {
   untilAborted,
 } from '@ottla/base'
 import { type AnyMessageType, errorInfo, type RequestType } from '@ottla/protocol'
-import type { ReadBuffer } from './frame-reader.ts'
-import { type Exchange, PeerConnection } from './peer-connection.ts'
+import { ConnectionSetup, type ConnectionSetupOptions } from './connection-setup.ts'
+import { closedLocallyError, type PeerConnection } from './peer-connection.ts'
 import type { ResponseBudget } from './response-budget.ts'
 import { WrongNodeDetector } from './wrong-node.ts'
 
-/** See `ChannelOptions.authenticate`. */
-export type Authenticate = (connection: PeerConnection) => Promise<number>
-
-export interface ChannelOptions {
-  readonly network: Network
-  readonly address: Address
-  readonly clock: Clock
+export interface ChannelOptions extends ConnectionSetupOptions {
   readonly random: Random
   /** Logs the first of consecutive failures, and the recovery. */
   readonly logger?: Logger
-  readonly clientId: string | null
-  /** The client software name for ApiVersions: only letters, digits, dots and hyphens. */
-  readonly softwareName: string
-  readonly softwareVersion: string
-  /** The default timeout of `request`, in ms. Default 30 s. */
-  readonly requestTimeoutMs?: number
-  /** The maximum time to connect, in ms. Default 10 s, like `socket.connection.setup.timeout.ms`. */
-  readonly connectTimeoutMs?: number
   /**
    * A connection that has sent nothing for this long, in ms, is replaced before the next request, because a NAT gateway
    * may have dropped it silently. By default, connections are never replaced.
@@ -47,17 +29,8 @@ export interface ChannelOptions {
   readonly reconnectBackoffMs?: number
   /** The maximum reconnect backoff. Default 1 s. */
   readonly reconnectBackoffMaxMs?: number
-  /**
-   * Authenticates a connection. No other request is sent on it meanwhile. Resolves to the length of the session in ms,
-   * or Infinity if it never ends. The channel calls this function again before the session ends (KIP-368).
-   */
-  readonly authenticate?: Authenticate | undefined
-  readonly pool?: BufferPool
-  readonly readBuffer?: ReadBuffer
-  /** See `PeerConnectionOptions`. */
-  readonly minLinkedBytes?: number
-  /** See `PeerConnectionOptions`. */
-  readonly onExchange?: (exchange: Exchange) => void
+  /** Reports usable connections, their end, and failed attempts. `error` is null if the channel chose to disconnect. */
+  readonly onEvent?: (type: 'connected' | 'disconnected' | 'failed', error: Error | null) => void
   /** Called when a request or a connection attempt times out. */
   readonly onTimeout?: () => void
   /**
@@ -107,8 +80,7 @@ export class Channel {
   readonly address: Address
   readonly #options: ChannelOptions
   #connection: PeerConnection | null = null
-  /** A connection that is still handshaking. `close` must not wait for an unresponsive peer. */
-  #pendingConnection: PeerConnection | null = null
+  readonly #setup: ConnectionSetup
   /** True while the channel connects, authenticates, or waits before the next attempt. */
   #isConnecting = false
   #queue: QueuedRequest[] = []
@@ -128,6 +100,7 @@ export class Channel {
   constructor(options: ChannelOptions) {
     this.address = options.address
     this.#options = options
+    this.#setup = new ConnectionSetup(options)
     this.#knownNodes = options.knownNodes ?? new Set()
     this.#wrongNodeDetector = options.isWrongNode === undefined ? null : new WrongNodeDetector(options.isWrongNode)
   }
@@ -220,7 +193,7 @@ export class Channel {
     if (this.#closed) return
     this.#closed = true
     this.#timer?.cancel()
-    this.#pendingConnection?.close()
+    this.#setup.close()
     this.#connection?.close()
     this.#connection = null
     this.#failQueue(closedLocallyError())
@@ -368,20 +341,16 @@ export class Channel {
     this.#isConnecting = true
     let connection: PeerConnection | null = null
     try {
-      connection = this.#pendingConnection = await this.#connectWithTimeout()
-      if (this.#closed) throw closedLocallyError()
-      await connection.apiVersions(this.#options.softwareName, this.#options.softwareVersion)
+      connection = await this.#setup.open()
       await this.#authenticate(connection)
       if (this.#closed) throw closedLocallyError()
     } catch (error) {
       connection?.close()
-      this.#pendingConnection = null
       this.#isConnecting = false
       const wasDamaged = isProtocolMismatch(error) && this.#knownNodes.has(this.#hostPort)
       this.#onConnectFailure(wasDamaged ? new NetworkError(error.message, 'EBADMSG') : (error as Error))
       return
     }
-    this.#pendingConnection = null
     this.#isConnecting = false
     this.#knownNodes.add(this.#hostPort)
     if (this.#failures > 1) this.#log('info', 'the node is reachable again', {})
@@ -391,43 +360,23 @@ export class Channel {
     this.#wrongNodeDetector?.reset()
     this.#connection = connection
     this.#markUsed()
-    connection.onceClosed(() => {
-      if (this.#connection !== connection) return
-      this.#connection = null
-      this.#pump()
-    })
-    if (connection.closed) this.#connection = null
+    this.#options.onEvent?.('connected', null)
+    if (connection.closed) this.#onClosed(connection)
+    else connection.onceClosed(() => this.#onClosed(connection))
     this.#pump()
   }
 
-  /** A connection that is established after the timeout is closed. */
-  #connectWithTimeout(): Promise<PeerConnection> {
-    const { clock, address, connectTimeoutMs = DEFAULT_CONNECT_TIMEOUT_MS } = this.#options
-    return new Promise((resolve, reject) => {
-      let timedOut = false
-      const timer = clock.schedule(connectTimeoutMs, () => {
-        timedOut = true
-        reject(new ConnectFailedError(`connect ${formatAddress(address)}: ETIMEDOUT`, 'ETIMEDOUT'))
-      })
-      PeerConnection.connect(this.#options).then(
-        (connection) => {
-          timer.cancel()
-          if (timedOut) connection.close()
-          else resolve(connection)
-        },
-        (error: Error) => {
-          timer.cancel()
-          reject(error)
-        },
-      )
-    })
+  #onClosed(connection: PeerConnection): void {
+    this.#options.onEvent?.('disconnected', connection.failure)
+    if (this.#connection !== connection) return
+    this.#connection = null
+    this.#pump()
   }
 
   async #authenticate(connection: PeerConnection): Promise<void> {
-    const { authenticate, clock, random } = this.#options
+    const { clock, random } = this.#options
     this.#reauthenticateAt = Infinity
-    if (authenticate === undefined) return
-    const lifetimeMs = await authenticate(connection)
+    const lifetimeMs = await this.#setup.authenticate(connection)
     // Reauthenticate after 85 to 95 % of the session lifetime. The jitter spreads out clients.
     if (lifetimeMs !== Infinity) this.#reauthenticateAt = clock.monotonic() + lifetimeMs * (0.85 + 0.1 * random.float())
   }
@@ -436,14 +385,15 @@ export class Channel {
     this.#isConnecting = true
     try {
       await this.#authenticate(connection)
-      this.#isConnecting = false
-      this.#pump()
     } catch (error) {
-      this.#isConnecting = false
+      // A token may have expired on its way, or the principal may have changed. A new connection shows whether the
+      // failure is permanent.
+      this.#log('debug', 'reauthentication has failed; reconnecting', { reason: (error as Error).message })
       this.#connection = null
       connection.close()
-      this.#onConnectFailure(error as Error)
     }
+    this.#isConnecting = false
+    this.#pump()
   }
 
   #onConnectFailure(error: Error): void {
@@ -452,6 +402,7 @@ export class Channel {
     if (this.#failures === 1 && !this.#closed)
       this.#log('warn', 'a node cannot be reached; trying again', { reason: error.message })
     this.#lastError = error
+    if (!this.#closed) this.#options.onEvent?.('failed', error)
     this.#noteTimeout(error)
     this.#retryAt = clock.monotonic() + backoffMs(retries, reconnectBackoffMs, reconnectBackoffMaxMs, random)
     this.#failQueue(error)
@@ -485,12 +436,6 @@ interface QueuedRequest {
   fail(error: Error): void
 }
 
-const DEFAULT_CONNECT_TIMEOUT_MS = 10_000
-
 function isProtocolMismatch(error: unknown): error is NetworkError {
   return error instanceof NetworkError && error.code === 'EPROTO'
-}
-
-function closedLocallyError(): NetworkError {
-  return new NetworkError('the connection was closed locally', 'EPIPE')
 }

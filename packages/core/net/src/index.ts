@@ -1,10 +1,10 @@
 export {
-  type Authenticate,
   Channel,
   type ChannelOptions,
   type ChannelRequestOptions,
   UnsupportedRequestError,
 } from './channel.ts'
+export type { Authenticate } from './connection-setup.ts'
 export { FrameReader, type FrameSink, ReadBuffer } from './frame-reader.ts'
 export {
   type ConnectionLimits,
@@ -12,7 +12,7 @@ export {
   MAX_SMALL_REQUEST_BYTES,
   MAX_UNAUTHENTICATED_REQUEST_BYTES,
 } from './limits.ts'
-export { type Exchange, PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
+export { type Exchange, PeerConnection, type PeerConnectionOptions, type Traffic } from './peer-connection.ts'
 export { type OutgoingResponse, RequestFrame } from './request-frame.ts'
 export { RequestMemory } from './request-memory.ts'
 export { ResponseBudget } from './response-budget.ts'

@@ -41,6 +41,15 @@ export interface PeerConnectionOptions {
   readonly minLinkedBytes?: number | undefined
   /** An instrumentation hook, called for each response and each timeout. */
   readonly onExchange?: (exchange: Exchange) => void
+  readonly traffic?: Traffic
+}
+
+/** Counters that any number of connections add to. Bytes are counted before encryption. */
+export interface Traffic {
+  requests: number
+  responses: number
+  sentBytes: number
+  receivedBytes: number
 }
 
 /** A request and its response, for `onExchange`. Times are in ms. */
@@ -69,6 +78,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   #writer: Writer
   #nextCorrelationId = 0
   #failure: NetworkError | null = null
+  #isClosedLocally = false
   #timer: Timer | null = null
   #timerAt = Infinity
   /** Releases the budget of the response that is arriving. */
@@ -86,8 +96,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /** Rejects with a NetworkError. */
-  static async connect(options: PeerConnectionOptions): Promise<PeerConnection> {
-    const transport = await options.network.connect(options.address)
+  static async connect(options: PeerConnectionOptions, signal?: AbortSignal): Promise<PeerConnection> {
+    const transport = await options.network.connect(options.address, signal)
     const connection = new PeerConnection(transport, options)
     transport.start(connection)
     return connection
@@ -100,6 +110,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   get closed(): boolean {
     return this.#failure !== null
+  }
+
+  /** Why the connection has ended. null while it is open, and after `close`. */
+  get failure(): NetworkError | null {
+    return this.#isClosedLocally ? null : this.#failure
   }
 
   get inFlight(): number {
@@ -154,12 +169,16 @@ export class PeerConnection implements TransportOwner, FrameSink {
    * Fetches and caches the peer's API versions for `versionFor`. A peer that does not support this request version
    * responds with version 0 (KIP-511), and the request is retried in a supported version.
    */
-  async apiVersions(softwareName: string, softwareVersion: string): Promise<ApiVersionsResponse> {
+  async apiVersions(
+    softwareName: string,
+    softwareVersion: string,
+    maxVersion: number = ApiVersionsRequestType.maxVersion,
+  ): Promise<ApiVersionsResponse> {
     const body = ApiVersionsRequestType.create({
       clientSoftwareName: softwareName,
       clientSoftwareVersion: softwareVersion,
     })
-    let version = ApiVersionsRequestType.maxVersion
+    let version = maxVersion
     let response = await this.#requestApiVersions(version, body)
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
       const peerRange = response.apiKeys.find((range) => range.apiKey === ApiKey.ApiVersions)
@@ -191,7 +210,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   /** Closes the connection. In-flight requests are rejected. */
   close(): void {
-    this.#fail(new NetworkError('the connection was closed locally', 'EPIPE'), null)
+    this.#isClosedLocally ||= this.#failure === null
+    this.#fail(closedLocallyError(), null)
   }
 
   // --- Called by the transport ---
@@ -238,6 +258,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
 
   onFrame(frame: Buffer, buffer: PooledBuffer | null): void {
     this.#endResponse()
+    const { traffic } = this.#options
+    if (traffic !== undefined) {
+      traffic.responses++
+      traffic.receivedBytes += 4 + frame.length
+    }
     const correlationId = frame.readInt32BE(0)
     const request = this.#inFlightRequests.shift()
     if (request === undefined || request.correlationId !== correlationId) {
@@ -340,7 +365,13 @@ export class PeerConnection implements TransportOwner, FrameSink {
       clientId: this.#options.clientId,
     })
     this.#nextCorrelationId = (correlationId + 1) | 0
-    this.transport.write(writer.chunks())
+    const chunks = writer.chunks()
+    const { traffic } = this.#options
+    if (traffic !== undefined) {
+      traffic.requests++
+      for (const chunk of chunks) traffic.sentBytes += chunk.length
+    }
+    this.transport.write(chunks)
     // The buffer is reused unless it is oversized or still queued for sending.
     if (this.transport.queuedBytes > 0 || writer.capacity > MAX_RETAINED_BYTES) {
       this.#writer = new Writer(undefined, this.#options.minLinkedBytes)
@@ -398,6 +429,10 @@ interface InFlightRequest {
   fail(error: Error): void
 }
 
+export function closedLocallyError(): NetworkError {
+  return new NetworkError('the connection was closed locally', 'EPIPE')
+}
+
 /** Recognizes servers that do not speak Kafka's protocol by the first bytes of their response. */
 function describeInvalidLength(length: number): string {
   const first = length >>> 24
@@ -417,7 +452,7 @@ const HTTP_MAGIC = 0x48545450
 /** The largest request buffer that a connection retains for reuse. */
 const MAX_RETAINED_BYTES = 64 * 1024
 const MAX_QUEUED_BYTES = 4 * 1024 * 1024
-const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
+export const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const DEFAULT_MAX_RESPONSE_BYTES = 128 * 1024 * 1024
 /** No broker sends more, so a larger length is corrupt. */
 const MAX_PLAUSIBLE_RESPONSE_BYTES = 1024 * 1024 * 1024

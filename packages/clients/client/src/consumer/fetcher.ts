@@ -10,7 +10,8 @@ import {
 import { notify } from '../callbacks.ts'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
-import { brokerError, KafkaError, toError } from '../errors.ts'
+import { DEFAULT_REQUEST_TIMEOUT_MS } from '../engine/options.ts'
+import { brokerError, isOutage, KafkaError, toError } from '../errors.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { BufferAccount } from './buffer-account.ts'
 import { FetchSession, type FetchTarget } from './fetch-session.ts'
@@ -329,7 +330,7 @@ export class Fetcher {
     const immediate = session === source.immediate
     const body = session.request(maxBytes, immediate)
     const { lane, fetchMaxWaitMs, responseBudget } = this.#settings
-    const { requestTimeoutMs = 30_000 } = this.#engine.options
+    const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS } = this.#engine.options
     const { clock } = this.#engine.world
     session.requestedAt = clock.monotonic()
     try {
@@ -500,7 +501,9 @@ export class Fetcher {
     try {
       await resolveOffsets(this.#engine, partitions, this.#settings)
     } catch (error) {
-      if (!this.#closed) this.fail(error)
+      if (this.#closed) return
+      if (isOutage(error)) for (const partition of partitions) this.#retryLater(partition)
+      else this.fail(error)
     } finally {
       this.#isResolvingOffsets = false
       this.#markDirty(partitions)

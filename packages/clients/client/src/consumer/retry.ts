@@ -4,7 +4,7 @@ import { Topics } from '../admin/topics.ts'
 import { checkOptions } from '../check-options.ts'
 import { HEADER, redriveTopicOf } from '../dead-letters/headers.ts'
 import type { Engine } from '../engine/engine.ts'
-import { KafkaError, toError } from '../errors.ts'
+import { isNonRetriable, KafkaError, toError } from '../errors.ts'
 import { RETRY_OPTIONS } from '../option-names.ts'
 import { Producer } from '../producer/producer.ts'
 import type { DecryptedTopics } from '../tracing/decrypted-topics.ts'
@@ -28,16 +28,6 @@ export interface RetryOptions {
    * redrive uses transactions, so `isolationLevel` is `read_committed` then.
    */
   readonly deadLetterTopic?: string
-}
-
-/** Throw it in `eachRecord` if another attempt is useless. The record goes straight to the dead letter topic. */
-export class NonRetriableError extends Error {
-  override name = 'NonRetriableError'
-}
-
-/** Also compares the name, because an application can have two copies of this package. */
-export function isNonRetriable(error: unknown): boolean {
-  return error instanceof NonRetriableError || (error as Error | null)?.name === 'NonRetriableError'
 }
 
 const RETRY_MS = 100

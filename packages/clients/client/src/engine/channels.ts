@@ -1,9 +1,15 @@
 import { type Address, BufferPool, formatAddress } from '@ottla/base'
 import { Channel, type ChannelOptions, ReadBuffer } from '@ottla/net'
 import { ErrorCode } from '@ottla/protocol'
+import { notify } from '../callbacks.ts'
 import { KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'
-import { DEFAULT_CLIENT_ID, DEFAULT_CONNECTIONS_MAX_IDLE_MS, type EngineOptions } from './options.ts'
+import {
+  type ConnectionEvent,
+  DEFAULT_CLIENT_ID,
+  DEFAULT_CONNECTIONS_MAX_IDLE_MS,
+  type EngineOptions,
+} from './options.ts'
 
 /**
  * A client's channels, one per address and lane. Most requests share the default lane. Requests that may block on the
@@ -17,11 +23,13 @@ export class Channels {
   /** When `avoid` was last called for each address. Monotonic ms. */
   readonly #avoidedAt = new Map<string, number>()
   readonly #openChannel: (options: ChannelOptions) => Channel
+  readonly #listener: EngineOptions['onConnectionEvent']
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
     const { clientId = DEFAULT_CLIENT_ID, requestTimeoutMs, connectTimeoutMs, authenticate, onExchange } = options
     this.#openChannel = options.openChannel ?? ((own) => new Channel(own))
+    this.#listener = options.onConnectionEvent
     this.#options = {
       network: world.network,
       clock: world.clock,
@@ -34,6 +42,7 @@ export class Channels {
       readBuffer: new ReadBuffer(),
       minLinkedBytes: MIN_LINKED_BYTES,
       maxIdleMs: options.connectionsMaxIdleMs ?? DEFAULT_CONNECTIONS_MAX_IDLE_MS,
+      fallbackApiVersions: FALLBACK_API_VERSIONS,
       knownNodes: new Set(),
       isWrongNode: (errorCode) => WRONG_NODE_ERRORS.has(errorCode),
       ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),
@@ -51,11 +60,27 @@ export class Channels {
     let channel = this.#channels.get(key)
     if (channel === undefined) {
       this.#options.clock.follow?.(address)
-      channel = this.#openChannel({ ...this.#options, address, onTimeout: () => this.avoid(address) })
+      channel = this.#openChannel({
+        ...this.#options,
+        address,
+        onTimeout: () => this.avoid(address),
+        onEvent: (type, error) => this.#onEvent(type, formatAddress(address), error),
+      })
       this.#channels.set(key, channel)
     }
     if (lane === '') this.#byAddress.set(address, channel)
     return channel
+  }
+
+  #onEvent(type: ConnectionEvent['type'], address: string, cause: Error | null): void {
+    const listener = this.#listener
+    if (listener === undefined) return
+    const { clock, logger } = this.#options
+    const error = cause && toKafkaError(cause, { request: 'the connection', address })
+    const logFailure = ({ message }: Error): void =>
+      logger?.log('error', '`onConnectionEvent` has failed', { reason: message })
+    // Deferred, because the listener may call the client while the channel is changing its state.
+    clock.defer(() => notify(() => listener({ type, address, error }), logFailure))
   }
 
   /** Temporarily deprioritizes a broker in `best`. */
@@ -109,6 +134,12 @@ export class Channels {
 }
 
 const WRONG_NODE_ERRORS: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_COORDINATOR])
+
+/**
+ * Some servers, reportedly including Azure Event Hubs, reset the connection when they get a newer ApiVersions request
+ * than they know. Version 3 is the oldest that reports features, and every server knows version 0.
+ */
+const FALLBACK_API_VERSIONS = [3, 0]
 
 const NOT_CONNECTED_COST = 1000
 

@@ -1,4 +1,4 @@
-import { type Address, type CpuQuota, formatAddress, type Timer, ZERO_UUID } from '@ottla/base'
+import { type Address, type CpuQuota, formatAddress, NetworkError, type Timer, ZERO_UUID } from '@ottla/base'
 import { type Channel, type ChannelRequestOptions, type PeerConnection, UnsupportedRequestError } from '@ottla/net'
 import {
   ErrorCode,
@@ -8,7 +8,8 @@ import {
   MetadataRequestType,
   type RequestType,
 } from '@ottla/protocol'
-import { brokerError, KafkaError, toKafkaError } from '../errors.ts'
+import { callProvider } from '../callbacks.ts'
+import { brokerError, isOutage, KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'
 import { Channels, parseAddress } from './channels.ts'
 import { Deadline, throwIfAborted } from './deadline.ts'
@@ -19,6 +20,7 @@ import {
   DEFAULT_METADATA_MAX_AGE_MS,
   DEFAULT_MISSING_TOPIC_TIMEOUT_MS,
   DEFAULT_PARTITION_DISCOVERY_MS,
+  DEFAULT_REQUEST_TIMEOUT_MS,
   type EngineOptions,
 } from './options.ts'
 
@@ -54,6 +56,11 @@ export class Engine {
   readonly #channels: Channels
   readonly #coordinators = new Map<string, Promise<number>>()
   #bootstrap: readonly Address[] = []
+  /** The call of the `brokers` function that is in progress. */
+  #discovery: Promise<void> | null = null
+  /** Why the `brokers` function has not returned any addresses yet. */
+  #discoveryError: Error | null = null
+  readonly #closing = new AbortController()
   /** The topics for the next metadata request. */
   #pendingRefresh: PendingRefresh | null = null
   #refreshing: Promise<void> = Promise.resolve()
@@ -89,7 +96,7 @@ export class Engine {
   ): Promise<R> {
     const deadline = this.deadline(options.totalTimeoutMs, options.signal)
     return await this.#withRetries(to, deadline, async () =>
-      deadline.within(this.attempt(type, body, to, options), () => this.#channels.problem(nameOf(type))),
+      deadline.within(this.attempt(type, body, to, options), () => this.problem(nameOf(type))),
     )
   }
 
@@ -101,8 +108,8 @@ export class Engine {
     return await this.#withRetries(to, deadline, async () => {
       let channel: Channel | null = null
       try {
-        channel = await deadline.within(this.channelTo(to), () => this.#channels.problem('the connection'))
-        return await channel.connect()
+        channel = await deadline.within(this.channelTo(to), () => this.problem('the connection'))
+        return await deadline.within(channel.connect(), () => this.problem('the connection'))
       } catch (error) {
         throw this.#toClientError(error, to, 'the connection', channel)
       }
@@ -210,7 +217,7 @@ export class Engine {
 
   /** Returns the reason why brokers cannot be reached. null if there is no known problem. */
   problem(request: string): Error | null {
-    return this.#channels.problem(request)
+    return this.#discoveryError ?? this.#channels.problem(request)
   }
 
   closeLane(lane: string): void {
@@ -246,7 +253,7 @@ export class Engine {
     for (;;) {
       const unknown = names.filter((name) => this.metadata.topic(name) === null)
       if (unknown.length === 0) return names.map((name) => this.metadata.topic(name)!)
-      await deadline.within(this.refresh(unknown, options.create), () => this.#channels.problem('Metadata'))
+      await deadline.within(this.refresh(unknown, options.create), () => this.problem('Metadata'))
       const unresolved = unknown.find((name) => this.metadata.topic(name) === null)
       if (unresolved === undefined) continue
       const errorCode = this.metadata.topicError(unresolved)
@@ -264,7 +271,7 @@ export class Engine {
   ): Promise<TopicInfo[]> {
     if (names.some((name) => this.metadata.topic(name) !== null)) {
       const deadline = this.deadline(options.totalTimeoutMs, options.signal)
-      await deadline.within(this.refresh(names), () => this.#channels.problem('Metadata'))
+      await deadline.within(this.refresh(names), () => this.problem('Metadata'))
     }
     return await this.topics(names, options)
   }
@@ -295,6 +302,7 @@ export class Engine {
   /** Closes all connections. In-flight requests are rejected. */
   close(): void {
     this.#closed = true
+    this.#closing.abort()
     this.#refreshTimer?.cancel()
     this.#channels.close()
   }
@@ -354,12 +362,32 @@ export class Engine {
     const usable = known.filter((channel) => !channel.failing)
     if (usable.some(({ failures }) => failures === 0)) return this.#channels.best(usable)
     if (typeof this.options.brokers === 'function') {
-      const brokers = await this.deadline(undefined).within(Promise.resolve(this.options.brokers()))
-      this.#bootstrap = addressesOf(brokers, this.options)
+      this.#discovery ??= this.#discoverBrokers(this.options.brokers).finally(() => {
+        this.#discovery = null
+      })
+      await this.#discovery
     }
     const bootstrapChannels = this.#bootstrap.map((address) => this.channel(address, lane))
     const ready = [...usable, ...bootstrapChannels.filter((channel) => !channel.failing)]
     return this.#channels.best(ready.length > 0 ? ready : bootstrapChannels)
+  }
+
+  /** Keeps the previous addresses while service discovery is unavailable, or finds no healthy broker. */
+  async #discoverBrokers(provide: () => readonly string[] | Promise<readonly string[]>): Promise<void> {
+    const deadline = this.deadline(this.options.requestTimeoutMs ?? DEFAULT_REQUEST_TIMEOUT_MS, this.#closing.signal)
+    const timeoutError = (): Error => new NetworkError('the `brokers` function timed out', 'ETIMEDOUT')
+    const hasFallback = this.#bootstrap.length > 0
+    try {
+      const brokers = await deadline.within(callProvider('brokers', provide), timeoutError)
+      if (!hasFallback || brokers?.length !== 0) this.#bootstrap = addressesOf(brokers, this.options)
+      this.#discoveryError = null
+    } catch (thrown) {
+      if (this.#closed) throw new KafkaError('CLOSED', 'this client was closed')
+      const error = toKafkaError(thrown, { request: 'broker discovery' })
+      if (!hasFallback) this.#discoveryError = error
+      if (!hasFallback || !isOutage(error)) throw error
+      this.world.logger.log('warn', 'using the previous broker addresses', { reason: error.message })
+    }
   }
 
   #coordinator(type: CoordinatorType, key: string): Promise<number> {

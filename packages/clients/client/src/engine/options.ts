@@ -5,7 +5,8 @@ import type { Channel, ChannelOptions, Exchange, PeerConnection } from '@ottla/n
 export interface ConnectionOptions {
   /**
    * `host:port` of some brokers of the cluster, or a function that returns them. The client gets the other addresses
-   * from these brokers.
+   * from these brokers. A function is called again when no broker is reachable. Its failures are retried, except for a
+   * `NonRetriableError`.
    */
   readonly brokers: readonly string[] | (() => readonly string[] | Promise<readonly string[]>)
   /** The name of this client in the logs, metrics and quotas of brokers. Default: `ottla`. */
@@ -33,6 +34,17 @@ export interface ConnectionOptions {
   readonly missingTopicTimeoutMs?: number
   /** Creates and propagates spans if the application uses OpenTelemetry. Set to false to disable. */
   readonly tracing?: boolean
+  /** Called for each connection. A client has several per broker. An exception or rejection is logged. */
+  readonly onConnectionEvent?: (event: ConnectionEvent) => unknown
+}
+
+export interface ConnectionEvent {
+  /** `connected` follows authentication. `failed` is an attempt that did not get that far. */
+  readonly type: 'connected' | 'disconnected' | 'failed'
+  /** `host:port` of the broker. */
+  readonly address: string
+  /** Usually a KafkaError. null for `connected`, and if the client has closed a connection deliberately. */
+  readonly error: Error | null
 }
 
 /** Returns the delay in ms before the next attempt, or null to give up. `retryCount` is 0 after the first failure. */
@@ -54,6 +66,7 @@ export interface EngineOptions extends ConnectionOptions {
 }
 
 export const DEFAULT_CLIENT_ID = 'ottla'
+export const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 export const DEFAULT_CALL_TIMEOUT_MS = 60_000
 /** Azure's load balancers drop idle connections after 240 s, and AWS's NAT gateways after 350 s. */
 export const DEFAULT_CONNECTIONS_MAX_IDLE_MS = 180_000

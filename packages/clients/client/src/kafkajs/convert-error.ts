@@ -41,7 +41,7 @@ export function reasonOf(error: unknown): Error {
     if (cause.code === 'ETIMEDOUT' && error.request !== null && !cause.whileConnecting) {
       return new KafkaJSRequestTimeoutError(error, address === null ? {} : { broker: address })
     }
-    return connectionError(cause, address)
+    return providerErrorOf(error) ?? connectionError(cause, address)
   }
   if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR && (error.code !== 'UNKNOWN_SERVER_ERROR' || cause !== undefined)) {
     return new KafkaJSNonRetriableError(error, { cause: error })
@@ -54,6 +54,12 @@ export function reasonOf(error: unknown): Error {
     return new KafkaJSServerDoesNotSupportApiKey(error, error.request === null ? {} : { apiName: error.request })
   }
   return protocolError(errorCode, error)
+}
+
+/** Returns the KafkaJS error with which a function such as `brokers` has failed a connection, if any. */
+export function providerErrorOf(error: unknown): KafkaJSError | null {
+  const thrown = error instanceof KafkaError && error.cause instanceof NetworkError ? error.cause.cause : null
+  return thrown instanceof KafkaJSError ? thrown : null
 }
 
 function connectionError({ code, message, cause }: NetworkError, address: string | null): KafkaJSConnectionError {

@@ -1,6 +1,6 @@
 import type { Clock, Random } from '@ottla/base'
 import { sleep } from '@ottla/base'
-import { reasonOf } from './convert-error.ts'
+import { providerErrorOf, reasonOf } from './convert-error.ts'
 import { environment } from './environment.ts'
 import { KafkaJSError, KafkaJSNumberOfRetriesExceeded } from './errors.ts'
 import { numberOf } from './loose-values.ts'
@@ -67,7 +67,8 @@ export async function withRetries<T>(
     } catch (error) {
       const reason = reasonOf(error)
       // Unconverted errors come from application callbacks, and are not retried.
-      if (reason === error || !(reason instanceof KafkaJSError) || !reason.retriable) throw reason
+      const isUnconverted = reason === error || reason === providerErrorOf(error)
+      if (isUnconverted || !(reason instanceof KafkaJSError) || !reason.retriable) throw reason
       const retryTime = retryTimeOf(retry, retryCount, world.random.float())
       options.onFailure?.(reason, { retryCount, retryTime })
       if (retryCount >= retry.retries) throw new KafkaJSNumberOfRetriesExceeded(reason, { retryCount, retryTime })

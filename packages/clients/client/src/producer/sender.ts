@@ -10,6 +10,7 @@ import {
 } from '@ottla/protocol'
 import { anyBroker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { DEFAULT_REQUEST_TIMEOUT_MS } from '../engine/options.ts'
 import { brokerError, KafkaError, toKafkaError } from '../errors.ts'
 import type { Batch } from './batch.ts'
 import { deliveryTimeout } from './delivery-timeout.ts'
@@ -422,7 +423,6 @@ export const MAX_REQUESTS_IN_FLIGHT = 5
 const MAX_REQUEST_BYTES = 8 * 1024 * 1024
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
-const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const LAST_VERSION_WITH_NAMES = 12
 const ISOLATED_LEADER_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,

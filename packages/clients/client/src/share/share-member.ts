@@ -1,5 +1,5 @@
 import { randomUuid, sleep, type Uuid } from '@ottla/base'
-import { ErrorCode, errorInfo, ShareGroupHeartbeatRequestType } from '@ottla/protocol'
+import { ErrorCode, ShareGroupHeartbeatRequestType } from '@ottla/protocol'
 import { groupCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
@@ -62,8 +62,10 @@ export class ShareMember {
         errorCode = error.errorCode
         if (!error.retriable && !FENCED_ERRORS.has(errorCode)) throw error
       }
-      if (FENCED_ERRORS.has(errorCode)) this.#epoch = 0
-      if (!errorInfo(errorCode).retriable) continue
+      if (FENCED_ERRORS.has(errorCode)) {
+        this.#epoch = 0
+        continue
+      }
       this.#engine.forget(to, errorCode)
       await this.#pause(RETRY_MS)
     }

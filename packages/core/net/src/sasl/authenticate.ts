@@ -7,7 +7,7 @@ import {
   type SaslOptions,
 } from '@ottla/base'
 import { ErrorCode, errorInfo, SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
-import type { Authenticate } from '../channel.ts'
+import type { Authenticate } from '../connection-setup.ts'
 import type { PeerConnection } from '../peer-connection.ts'
 import { AuthenticationError } from './error.ts'
 import { ScramExchange } from './scram.ts'

@@ -13,7 +13,7 @@ import {
 } from '@ottla/protocol'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { brokerError, KafkaError, toError } from '../../errors.ts'
+import { brokerError, isOutage, KafkaError, toError } from '../../errors.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
 /** A member's rebalance callbacks. Heartbeats continue while they run. */
@@ -154,8 +154,8 @@ export class ClassicRebalancer {
     this.#generation = response.generationId
     this.#protocol = response.protocolName ?? ''
     this.#leaderId = response.leader
-    const assignments = response.leader === response.memberId ? await this.#handler.assign(response) : []
-    if (this.#hasLeft) return false
+    const assignments = response.leader === response.memberId ? await this.#assign(response) : []
+    if (this.#hasLeft || assignments === null) return false
     const synced = await this.#sendToCoordinator(
       SyncGroupRequestType,
       SyncGroupRequestType.create({
@@ -172,6 +172,17 @@ export class ClassicRebalancer {
     await this.#keepAlive(this.#handler.take(assignment).then((again) => void (isIncomplete = again)))
     if (isIncomplete) this.#needsRejoin = true
     return true
+  }
+
+  /** Returns null if the metadata for the assignment is unavailable, so that the member rejoins. */
+  async #assign(response: JoinGroupResponse): Promise<SyncGroupRequest['assignments'] | null> {
+    try {
+      return await this.#handler.assign(response)
+    } catch (error) {
+      if (!isOutage(error)) throw error
+      await this.#pause(RETRY_MS)
+      return null
+    }
   }
 
   /**
@@ -244,8 +255,10 @@ export class ClassicRebalancer {
   ): Promise<StepOutcome<R>> {
     const { groupId, lane, rebalanceTimeoutMs } = this.#options
     const to = groupCoordinator(groupId)
-    // The broker responds only when all members have joined.
-    const options = { lane, timeoutMs: rebalanceTimeoutMs + JOIN_TIMEOUT_MARGIN_MS, errorOf: () => ErrorCode.NONE }
+    // JoinGroup and SyncGroup wait for the other members. A heartbeat must detect a dead connection within the session.
+    const timeout =
+      type.key === HeartbeatRequestType.key ? {} : { timeoutMs: rebalanceTimeoutMs + JOIN_TIMEOUT_MARGIN_MS }
+    const options = { lane, ...timeout, errorOf: () => ErrorCode.NONE }
     for (let retries = 0; ; retries++) {
       const sentAtMs = this.#engine.world.clock.monotonic()
       let errorCode: number

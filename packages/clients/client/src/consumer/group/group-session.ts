@@ -3,7 +3,7 @@ import { ErrorCode } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { DEFAULT_METADATA_MAX_AGE_MS } from '../../engine/options.ts'
-import { KafkaError, toError } from '../../errors.ts'
+import { isOutage, KafkaError, toError } from '../../errors.ts'
 import { type AssignedPartition, keyOf } from '../assigned-partition.ts'
 import type { Feed } from '../feed.ts'
 import type { Fetcher } from '../fetcher.ts'
@@ -204,9 +204,7 @@ export class GroupSession implements Assignee {
     const { sessionTimeoutMs, rebalanceTimeoutMs } = this.#settings
     if (former.size > 0)
       await this.#feed.settle([...former.values()], Math.min(sessionTimeoutMs, rebalanceTimeoutMs / 2))
-    const topics = partitions.map(({ topic }) => topic)
-    const metadataRefresh = topics.length === 0 ? null : this.#engine.refresh(topics)
-    const [committed] = await Promise.all([this.committed(partitions), metadataRefresh])
+    const committed = await this.#fetchStartOffsets(partitions)
     const added = partitions.map((topicPartition, i) => {
       const assigned = this.#starts.open(
         topicPartition,
@@ -222,6 +220,22 @@ export class GroupSession implements Assignee {
     await ready()
     for (const assigned of added) assigned.isDeliverySuspended = this.#feed.stopped
     this.#fetcher.wake()
+  }
+
+  /** Fetches committed offsets and fresh metadata. Like fetches and heartbeats, it outlasts an outage of any length. */
+  async #fetchStartOffsets(partitions: readonly TopicPartition[]): Promise<(OffsetAndMetadata | null)[]> {
+    const topics = partitions.map(({ topic }) => topic)
+    for (;;) {
+      try {
+        const metadataRefresh = topics.length === 0 ? null : this.#engine.refresh(topics)
+        const [committed] = await Promise.all([this.committed(partitions), metadataRefresh])
+        return committed
+      } catch (error) {
+        if (!isOutage(error) || this.#closed) throw error
+        this.#log('warn', 'committed offsets cannot be fetched; retrying', toError(error).message)
+        await sleep(this.#engine.world.clock, OUTAGE_BACKOFF_MS)
+      }
+    }
   }
 
   async revoked(partitions: readonly TopicPartition[]): Promise<void> {
@@ -401,6 +415,7 @@ const CLASSIC_FALLBACK_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.GROUP_ID_NOT_FOUND,
   ErrorCode.UNSUPPORTED_VERSION,
 ])
+const OUTAGE_BACKOFF_MS = 100
 const COMMIT_TIMEOUT_MS = 10_000
 const FINAL_COMMIT_ATTEMPTS = 5
 const FINAL_COMMIT_BACKOFF_MS = 50
