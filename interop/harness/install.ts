@@ -175,6 +175,7 @@ const INSTALLERS = {
   'npm-datasets': (): void => npm('npm-datasets'),
   'npm-ksqldb': (): void => npm('npm-ksqldb'),
   'npm-oidc': (): void => npm('npm-oidc'),
+  'npm-loggers': (): void => npm('npm-loggers'),
   'npm-mcp': (): void => npm('npm-mcp'),
   'npm-functions': (): void => npm('npm-functions'),
   'npm-schemas': (): void => npm('npm-schemas'),

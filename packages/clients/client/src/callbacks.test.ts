@@ -120,6 +120,16 @@ describe.each(Object.entries({ throws, rejects, rejectsInOtherRealm }))('a callb
     expect(await firstOffset(consumer)).toBe(0)
   })
 
+  it('as a logger does not disturb a reconnection', async () => {
+    using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+    const { server, kafka } = await startClient({ logger: { debug: fail, info: fail, warn: fail, error: fail } })
+    await server.broker(1).kill()
+    const sent = kafka.producer().send('orders', { value: 'a' })
+    await eventually(() => stderr.mock.calls.join()).toMatch(/the logger has failed.*cannot be reached/)
+    await server.broker(1).start()
+    expect(await sent).toMatchObject({ offset: 0 })
+  })
+
   it('as a serializer fails only its own call', async () => {
     const producer = (await startClient()).kafka.producer()
     const broken = topic('orders', { value: { ...string(), serialize: fail } })

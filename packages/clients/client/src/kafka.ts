@@ -9,6 +9,8 @@ import { Engine } from './engine/engine.ts'
 import type { ConnectionOptions } from './engine/options.ts'
 import { KafkaError } from './errors.ts'
 import { type ConsumerHealth, type Health, HealthCheck, type HealthOptions } from './health.ts'
+import type { LevelLogger } from './logger.ts'
+import type { ClientMetrics } from './metrics.ts'
 import { nodeWorld } from './node-world.ts'
 import { CLIENT_OPTIONS, CONSUMER_OPTIONS, PRODUCER_OPTIONS, SHARE_CONSUMER_OPTIONS } from './option-names.ts'
 import type { ProducerOptions } from './producer/options.ts'
@@ -37,8 +39,8 @@ export interface KafkaOptions extends ConnectionOptions {
    * consumers and Streams of this client use it. There is no default.
    */
   readonly registry?: string | URL | RegistryOptions | undefined
-  /** Your own logger, or a level. With a level, the client logs to stderr. Default: `warn`. */
-  readonly logger?: Logger | LogLevel
+  /** A logger such as pino, winston or `console`, or a level at which to log to stderr. Default: `warn`. */
+  readonly logger?: Logger | LevelLogger | LogLevel
   /** @internal The clock, random numbers and network for this client. By default, it uses those of the process. */
   readonly world?: ClientWorld
 }
@@ -135,6 +137,11 @@ export class Kafka {
   async health(options: HealthOptions = {}): Promise<Health> {
     checkOptions('`health`', options, { timeoutMs: option.number })
     return await this.#healthCheck.run(options)
+  }
+
+  /** Returns the metrics of all connections. Producers and consumers have their own `metrics`. */
+  metrics(): ClientMetrics {
+    return this.engine.metrics()
   }
 
   /**

@@ -1,18 +1,12 @@
 import type { Logger, LogLevel } from '@ottla/base'
-import {
-  type ConnectionOptions,
-  NodeClock,
-  NodeNetwork,
-  NodeRandom,
-  nodeCryptography,
-  stderrLogger,
-} from '@ottla/io-node'
+import { type ConnectionOptions, NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
+import { type LevelLogger, loggerOf } from './logger.ts'
 import { completeCodecs } from './older-node.ts'
 import { type ClientCertificate, withClientCertificate, withGuardedTlsCallbacks } from './tls-callbacks.ts'
 import type { ClientWorld } from './world.ts'
 
 export interface NodeWorldOptions {
-  readonly logger?: Logger | LogLevel | undefined
+  readonly logger?: Logger | LevelLogger | LogLevel | undefined
   /** True, or options for `tls.connect`: for example `ca`, or `cert` and `key` for a client certificate. */
   readonly tls?: boolean | ConnectionOptions
   readonly clientCertificate?: (() => ClientCertificate | Promise<ClientCertificate>) | undefined
@@ -20,14 +14,13 @@ export interface NodeWorldOptions {
 
 /** The clock, random numbers, network and logger of a Node process. If `logger` is a level, it logs to stderr. */
 export function nodeWorld(options: NodeWorldOptions = {}): ClientWorld {
-  const { logger } = options
   completeCodecs()
   return {
     clock: new NodeClock(),
     random: new NodeRandom(),
     network: networkOf(options),
     cryptography: nodeCryptography,
-    logger: typeof logger === 'object' ? logger : stderrLogger(logger),
+    logger: loggerOf(options.logger),
   }
 }
 

@@ -6,6 +6,7 @@ import type { RetryOptions } from './consumer/retry.ts'
 import type { RunOptions } from './consumer/run.ts'
 import type { EngineOptions } from './engine/options.ts'
 import type { KafkaOptions } from './kafka.ts'
+import { isLevelLogger } from './logger.ts'
 import type { ProducerOptions } from './producer/options.ts'
 import type { SendOptions } from './producer/record.ts'
 import type { ShareConsumerOptions, ShareRunOptions } from './share/share-consumer.ts'
@@ -14,13 +15,17 @@ const { anyOf, arrayOf, knownAs, oneOf, required } = option
 
 const COMPRESSION = knownAs(oneOf(...CODEC_NAMES), 'compression.type', 'compression.codec')
 const AUTO_CREATION = knownAs(option.boolean, 'allow.auto.create.topics')
-const TOPICS = arrayOf(anyOf(option.string, option.object))
+export const TOPICS: OptionRule = arrayOf(anyOf(option.string, option.object))
 const EACH_RECORD = knownAs(option.function, 'eachMessage')
 const AT_LEAST_ONE: OptionRule = {
   expected: 'a number of at least 1',
   accepts: (value) => typeof value === 'number' && value >= 1,
 }
 const CONCURRENCY = knownAs(AT_LEAST_ONE, 'partitionsConsumedConcurrently')
+const LOGGER: OptionRule = {
+  expected: 'a logger with the methods debug, info, warn and error, or with log, enabled and child',
+  accepts: (value) => option.logger.accepts(value) || isLevelLogger(value),
+}
 const TIMESTAMP: OptionRule = {
   expected: '{ timestamp: number }',
   accepts: (value) => option.number.accepts((value as { timestamp?: unknown } | null)?.timestamp),
@@ -37,7 +42,7 @@ export const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
   tls: knownAs(anyOf(option.boolean, option.object), 'ssl*', 'tls*', 'useSsl', 'useTls', 'secure', 'security.protocol'),
   clientCertificate: option.function,
   sasl: knownAs(option.object, 'sasl*', 'auth', 'username', 'password'),
-  logger: knownAs(anyOf(oneOf('debug', 'info', 'warn', 'error'), option.logger), 'logLevel', 'logCreator'),
+  logger: knownAs(anyOf(oneOf('debug', 'info', 'warn', 'error'), LOGGER), 'logLevel', 'logCreator'),
   onConnectionEvent: option.function,
   tracing: option.boolean,
   requestTimeoutMs: knownAs(option.number, 'socket.timeout.ms'),
@@ -65,6 +70,7 @@ export const PRODUCER_OPTIONS: OptionRules<ProducerOptions> = {
   transactionalId: option.string,
   transactionTimeoutMs: option.number,
   allowAutoTopicCreation: AUTO_CREATION,
+  partitioner: knownAs(option.function, 'createPartitioner', 'partitioner.class'),
   traced: option.internal,
 }
 
@@ -120,7 +126,11 @@ export const RETRY_OPTIONS: OptionRules<RetryOptions> = {
 export const RUN_OPTIONS: OptionRules<RunOptions<never>> = {
   eachRecord: EACH_RECORD,
   eachBatch: option.function,
-  maxBatchRecords: option.number,
+  maxBatchRecords: {
+    expected: 'a positive integer',
+    accepts: (value) => AT_LEAST_ONE.accepts(value) && (Number.isInteger(value) || value === Infinity),
+    foreignNames: ['max.poll.records', 'batchSize', 'maxBatchSize'],
+  },
   autoResolve: knownAs(option.boolean, 'eachBatchAutoResolve'),
   concurrency: CONCURRENCY,
   orderedBy: oneOf('partition', 'key'),

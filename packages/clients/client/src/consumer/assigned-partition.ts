@@ -33,6 +33,7 @@ export class AssignedPartition {
   #postponed = false
   #hasActiveBatch = false
   #isDeliverySuspended = false
+  #isUnsubscribed = false
 
   /**
    * Called on changes to the position, the buffered records or the flags that suspend delivery. The fetcher relies
@@ -136,11 +137,17 @@ export class AssignedPartition {
    * assigned partition.
    */
   get isDeliverySuspended(): boolean {
-    return this.#isDeliverySuspended
+    return this.#isDeliverySuspended || this.#isUnsubscribed
   }
 
   set isDeliverySuspended(isDeliverySuspended: boolean) {
     this.#isDeliverySuspended = isDeliverySuspended
+    this.onChange?.(this)
+  }
+
+  /** Suspends delivery from a change of subscription until the group revokes the partition, or the change is undone. */
+  setUnsubscribed(isUnsubscribed: boolean): void {
+    this.#isUnsubscribed = isUnsubscribed
     this.onChange?.(this)
   }
 
@@ -169,7 +176,7 @@ export class AssignedPartition {
   }
 
   get isDeliverable(): boolean {
-    return this.hasRecords && !this.#paused && !this.#postponed && !this.#hasActiveBatch && !this.#isDeliverySuspended
+    return this.hasRecords && !this.#paused && !this.#postponed && !this.#hasActiveBatch && !this.isDeliverySuspended
   }
 
   /** Repositions the partition, discarding fetched records and invalidating those in progress. */

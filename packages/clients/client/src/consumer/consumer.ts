@@ -1,11 +1,12 @@
-import type { LogPosition } from '@ottla/base'
+import { type LogPosition, option } from '@ottla/base'
 import { onRejection } from '../callbacks.ts'
 import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError, toError } from '../errors.ts'
 import type { ConsumerHealth } from '../health.ts'
-import { RUN_OPTIONS } from '../option-names.ts'
+import type { ConsumerMetrics } from '../metrics.ts'
+import { RUN_OPTIONS, TOPICS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { AssignedPartition, keyOf } from './assigned-partition.ts'
@@ -15,7 +16,7 @@ import type { OffsetAndMetadata } from './group/group-offsets.ts'
 import { GroupSession } from './group/group-session.ts'
 import type { ConsumerGroupMetadata } from './group/membership.ts'
 import { groupSettingsOf } from './group/options.ts'
-import { type ConsumerLag, fetchCutoff, hasStaleOffsets, isFetchStalled, lagOf } from './lag.ts'
+import { type ConsumerLag, fetchCutoff, hasStaleOffsets, isFetchStalled, lagOf, maxLagOf } from './lag.ts'
 import {
   type ConsumerOptions,
   type FetchSettings,
@@ -27,6 +28,7 @@ import type { ConsumerRecord } from './record.ts'
 import { RecordIterator } from './record-iterator.ts'
 import { retryPolicyOf } from './retry.ts'
 import { type RunOptions, run } from './run.ts'
+import { nameOf, Subscriber } from './subscriber.ts'
 
 /** A partition for a consumer without a group. */
 export interface Assignment {
@@ -47,12 +49,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   readonly #settings: FetchSettings
   readonly #fetcher: Fetcher
   readonly #feed: Feed<R>
-  readonly #topics: readonly Subscription[]
-  readonly #allowAutoTopicCreation: boolean
+  readonly #subscriber: Subscriber
   readonly #group: GroupSession | null
   readonly #typedTopics = new Map<string, Topic<unknown, unknown>>()
-  #started: Promise<void> | null = null
-  #unsubscribeMetadata: () => void = () => {}
+  #hasManualAssignment = false
+  #hasCalledSubscribe = false
   #closing: Promise<void> | null = null
   #isRunning = false
   /** True once the application has asked for records. */
@@ -77,11 +78,20 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     const spans = new Spans(engine, options.groupId, options.isTraced)
     this.#feed = new Feed<R>(engine, this.#fetcher, this.#typedTopics, retry, spans)
     this.#feed.onSkipped = options.onSkipped
-    this.#topics = [...(options.topics ?? []), ...(retry?.topics ?? [])]
-    this.#allowAutoTopicCreation = options.allowAutoTopicCreation ?? true
     const group = groupSettingsOf(options)
     this.#group = group === null ? null : new GroupSession(engine, group, this.#settings, this.#fetcher, this.#feed)
-    for (const topic of this.#topics) this.#registerTypedTopic(topic)
+    this.#subscriber = new Subscriber(
+      {
+        engine,
+        fetcher: this.#fetcher,
+        feed: this.#feed,
+        group: this.#group,
+        allowAutoTopicCreation: options.allowAutoTopicCreation ?? true,
+        addPartition: (topic, partition, start) => this.#addPartition(topic, partition, start),
+        registerTypedTopic: (topic) => this.#registerTypedTopic(topic),
+      },
+      [...(options.topics ?? [])],
+    )
     options.signal?.addEventListener('abort', () => this.stop(), { once: true })
     if (options.signal?.aborted === true) this.stop()
   }
@@ -142,10 +152,32 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   /**
+   * Replaces the topics. You can call it at any time, also in a handler. An empty list unsubscribes, but keeps the
+   * consumer in its group. Names and patterns deliver bytes, so pass typed topics to a consumer of typed topics.
+   *
+   * Once it resolves, removed topics deliver no further records. It does not wait for the rebalance, which commits
+   * their offsets and assigns the added topics. These start at the committed offsets, or at `autoOffsetReset`.
+   *
+   * Rejects with a KafkaError such as UNKNOWN_TOPIC_OR_PARTITION or TOPIC_AUTHORIZATION_FAILED, and then keeps the
+   * previous topics. It cannot be combined with `assign` (INVALID_ARGUMENT).
+   */
+  async subscribe(topics: readonly (string | RegExp | Topic<R['key'], R['value']>)[]): Promise<void> {
+    checkOptions('`subscribe`', { topics }, { topics: option.required(TOPICS) })
+    if (this.#hasManualAssignment) throw mixedAssignmentError()
+    this.#hasCalledSubscribe = true
+    await this.#subscriber.change([...topics])
+    // A consumer that has been running without topics starts now. As usual, `run` reports a failure to join.
+    if (this.#isConsuming && this.#failure === null)
+      this.#subscriber.start().catch((error: unknown) => this.#fetcher.fail(error))
+  }
+
+  /**
    * Reads only these partitions. Partitions that it already reads continue at their current offset. With a `groupId`,
    * offsets are committed for the group, but the partitions are not shared with other consumers.
    */
   assign(partitions: readonly Assignment[]): void {
+    if (this.#hasCalledSubscribe) throw mixedAssignmentError()
+    this.#hasManualAssignment = true
     const requested = new Map<string, Assignment>()
     const resumed: TopicPartition[] = []
     for (const one of partitions) {
@@ -201,6 +233,23 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     )
   }
 
+  /** Returns the current metrics, under the names of Kafka's Java consumer. */
+  metrics(): ConsumerMetrics {
+    const { responseTimes, fetchedBytes, partitions } = this.#fetcher
+    const { avgMs, maxMs, throttleMaxMs } = responseTimes.recent()
+    return {
+      'records-consumed-total': this.#feed.consumedRecords,
+      'bytes-consumed-total': fetchedBytes,
+      'records-lag-max': maxLagOf(this.lag()),
+      'fetch-total': responseTimes.total,
+      'fetch-latency-avg': avgMs,
+      'fetch-latency-max': maxMs,
+      'fetch-throttle-time-max': throttleMaxMs,
+      'assigned-partitions': partitions.size,
+      'commit-total': this.#group?.commitCount ?? 0,
+    }
+  }
+
   /** Returns the current state without sending a request. `Kafka.health` includes it. */
   health(): ConsumerHealth {
     const groupId = this.#group?.identity.groupId ?? null
@@ -209,7 +258,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (!this.#isConsuming) return { groupId, state: 'idle', reason: null }
     const reason = this.#stallReason()
     if (reason !== null) return { groupId, state: 'stalled', reason }
-    const isJoining = this.#group?.isJoining ?? (this.#topics.length > 0 && this.#fetcher.partitions.size === 0)
+    const isJoining = this.#group?.isJoining ?? (!this.#subscriber.isEmpty && this.#fetcher.partitions.size === 0)
     return { groupId, state: isJoining ? 'joining' : 'running', reason: null }
   }
 
@@ -278,6 +327,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if ((options.eachRecord === undefined) === (options.eachBatch === undefined)) {
       throw new KafkaError('INVALID_ARGUMENT', '`run` needs either `eachRecord` or `eachBatch`')
     }
+    if (options.maxBatchRecords !== undefined && options.eachBatch === undefined) {
+      throw new KafkaError('INVALID_ARGUMENT', '`maxBatchRecords` only applies to `eachBatch`')
+    }
     if (options.eachBatch !== undefined && this.#feed.retry !== null) {
       throw new KafkaError('INVALID_ARGUMENT', '`retry` only works with single records: use `eachRecord`')
     }
@@ -336,7 +388,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   async #close(): Promise<void> {
     this.#feed.stop()
-    this.#unsubscribeMetadata()
+    this.#subscriber.close()
     try {
       if (this.#group !== null) await this.#group.close()
       else if (this.#isRunning) await this.#feed.settle([...this.#fetcher.partitions.values()], CLOSE_TIMEOUT_MS)
@@ -350,51 +402,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   #ensureStarted(): Promise<void> {
     this.#isConsuming = true
     this.#failure = null
-    if (this.#topics.length === 0 || this.#feed.stopped) return RESOLVED
-    if (this.#group !== null) return this.#group.join(() => this.#resolveTopics())
-    this.#started ??= this.#assignAllPartitions().catch((error: unknown) => {
-      this.#started = null
-      throw error
-    })
-    return this.#started
-  }
-
-  /**
-   * Returns the names of all topics in the subscription, including those that match a pattern. Throws if a topic is
-   * missing.
-   */
-  async #resolveTopics(): Promise<string[]> {
-    const patterns = this.#topics.filter((topic) => topic instanceof RegExp)
-    const names = new Set(this.#topics.flatMap((topic) => (topic instanceof RegExp ? [] : nameOf(topic))))
-    for (const name of (await this.#feed.retry?.redriveTopics(this.#allowAutoTopicCreation)) ?? []) names.add(name)
-    await this.#engine.topics([...names], { create: this.#allowAutoTopicCreation })
-    const all = patterns.length === 0 ? [] : await this.#engine.allTopics()
-    for (const { name, isInternal } of all) {
-      if (!isInternal && patterns.some((pattern) => name.search(pattern) >= 0)) names.add(name)
-    }
-    return [...names].sort()
-  }
-
-  /**
-   * Without a group, this consumer reads all partitions of its topics. It reads partitions that are added later from
-   * their start.
-   */
-  async #assignAllPartitions(): Promise<void> {
-    const names = this.#topics.map(nameOf)
-    const addMissing = (start: StartOffset | 'reset'): void => {
-      if (this.#feed.stopped) return
-      for (const name of names) {
-        for (const { index } of this.#engine.metadata.topic(name)?.partitions ?? []) {
-          if (!this.#fetcher.partitions.has(keyOf(name, index))) this.#addPartition(name, index, start)
-        }
-      }
-    }
-    await this.#engine.topics(names, { create: this.#allowAutoTopicCreation })
-    if (this.#feed.stopped) return
-    addMissing('reset')
-    this.#unsubscribeMetadata = this.#engine.metadata.onChange((change) => {
-      if (change === 'refresh') addMissing('earliest')
-    })
+    return this.#subscriber.start()
   }
 
   #requireGroup(): GroupSession {
@@ -427,12 +435,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 }
 
-function nameOf(topic: Subscription): string {
-  if (typeof topic === 'string') return topic
-  if (!(topic instanceof RegExp)) return topic.name
-  throw new KafkaError('INVALID_ARGUMENT', `the pattern ${String(topic)} needs a \`groupId\``)
+function mixedAssignmentError(): KafkaError {
+  return new KafkaError('INVALID_ARGUMENT', 'a consumer can use either `subscribe` or `assign`, but not both')
 }
 
 let nextConsumerId = 0
-const RESOLVED = Promise.resolve()
 const CLOSE_TIMEOUT_MS = 30_000

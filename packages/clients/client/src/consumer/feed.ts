@@ -44,6 +44,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   #stopped = false
   #recordsSinceYield = 0
   #yieldAt = 0
+  consumedRecords = 0
   onSkipped: ((partition: AssignedPartition) => void) | undefined
 
   constructor(
@@ -115,6 +116,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   /** Releases a batch. Records after the first `done` are redelivered. */
   release(batch: Batch<R>, done: number): void {
     const partition = batch.from
+    this.consumedRecords += done
     if (!batch.isInvalidated && done < batch.raw.length) partition.requeue(batch.raw.slice(done))
     partition.hasActiveBatch = false
     this.wake()

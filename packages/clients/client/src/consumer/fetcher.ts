@@ -12,6 +12,7 @@ import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { DEFAULT_REQUEST_TIMEOUT_MS } from '../engine/options.ts'
 import { brokerError, isOutage, KafkaError, toError } from '../errors.ts'
+import { ResponseTimes } from '../metrics.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { BufferAccount } from './buffer-account.ts'
 import { FetchSession, type FetchTarget } from './fetch-session.ts'
@@ -40,6 +41,8 @@ interface BrokerFetchState {
  * metadata, and when a backoff or the preference for a replica expires.
  */
 export class Fetcher {
+  readonly responseTimes: ResponseTimes
+  fetchedBytes = 0
   readonly #engine: Engine
   readonly #settings: FetchSettings
   readonly #partitions = new Map<string, AssignedPartition>()
@@ -75,6 +78,7 @@ export class Fetcher {
     this.#settings = settings
     this.#account = settings.responseBudget && new BufferAccount(settings.responseBudget)
     this.#onChange = onChange
+    this.responseTimes = new ResponseTimes(engine.world.clock)
   }
 
   get partitions(): ReadonlyMap<string, AssignedPartition> {
@@ -342,6 +346,7 @@ export class Fetcher {
         errorOf: () => ErrorCode.NONE,
       })
       if (this.#closed) return
+      this.responseTimes.record(session.requestedAt, response.throttleTimeMs)
       if (session.accept(response)) {
         session.respondedAt = clock.monotonic()
         this.#handleResponse(response, session)
@@ -390,6 +395,7 @@ export class Fetcher {
     for (const topic of response.responses) {
       for (const { records } of topic.partitions) total += records?.length ?? 0
     }
+    this.fetchedBytes += total
     let hasNewRecords = false
     let learnedTopicId = false
     for (const topic of response.responses) {

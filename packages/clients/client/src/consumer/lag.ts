@@ -35,6 +35,12 @@ export function lagOf(
   return { topic, partition, records, ageMs, isStale }
 }
 
+/** A stale lag is a lower bound, so it must not be reported as 0. */
+export function maxLagOf(lags: readonly ConsumerLag[]): number {
+  const max = lags.reduce((highest, { records }) => Math.max(highest, records ?? 0), 0)
+  return max === 0 && lags.some(({ isStale }) => isStale) ? NaN : max
+}
+
 /** A fetch that was sent before the returned monotonic time should have completed. */
 export function fetchCutoff(settings: FetchSettings, monotonicMs: number): number {
   return monotonicMs - settings.fetchMaxWaitMs - RESPONSE_MARGIN_MS

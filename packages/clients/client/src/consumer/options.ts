@@ -125,11 +125,17 @@ export function resetOf({ autoOffsetReset }: FetchSettings, topic: string): Offs
 /** A subscription: the name of a topic, a typed topic, or a pattern for names. Patterns need a group. */
 export type Subscription = string | RegExp | Topic<unknown, unknown>
 
+export function includesTopic(subscriptions: readonly Subscription[], topic: string): boolean {
+  return subscriptions.some((one) =>
+    one instanceof RegExp ? topic.search(one) >= 0 : topic === (typeof one === 'string' ? one : one.name),
+  )
+}
+
 /** The records of a subscription. */
 export type RecordOf<S> = S extends Topic<infer K, infer V> ? ConsumerRecord<K, V> : ConsumerRecord
 
 export interface ConsumerOptions<S extends Subscription = string> extends FetchOptions, GroupOptions {
-  /** The topics to read. To read single partitions, use `assign` instead. */
+  /** The topics to read, until `subscribe` replaces them. To read single partitions, use `assign` instead. */
   readonly topics?: readonly S[]
   /** Lets the broker create missing topics, if its configuration allows that. Default true. */
   readonly allowAutoTopicCreation?: boolean

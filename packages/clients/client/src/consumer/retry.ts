@@ -9,7 +9,7 @@ import { RETRY_OPTIONS } from '../option-names.ts'
 import { Producer } from '../producer/producer.ts'
 import type { DecryptedTopics } from '../tracing/decrypted-topics.ts'
 import type { OpenSpan, Spans } from '../tracing/spans.ts'
-import type { ConsumerOptions, FetchOptions, Subscription } from './options.ts'
+import { type ConsumerOptions, type FetchOptions, includesTopic, type Subscription } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /** The handling of a record whose processing fails. The consumer continues with the next record. */
@@ -38,7 +38,7 @@ export class RetryPolicy {
   readonly #engine: Engine
   readonly #groupId: string
   readonly #options: RetryOptions
-  readonly #subscription: readonly Subscription[]
+  subscription: readonly Subscription[]
   readonly #producer: Producer
   /** The delay of each retry topic, by topic name. */
   readonly #delayByTopic: ReadonlyMap<string, number>
@@ -50,7 +50,7 @@ export class RetryPolicy {
     this.#engine = engine
     this.#groupId = groupId
     this.#options = options
-    this.#subscription = subscription
+    this.subscription = subscription
     this.#producer = new Producer(engine, { traced: 'adopted' })
     this.#delayByTopic = new Map((options.delaysMs ?? []).map((delayMs) => [`${groupId}.retry.${delayMs}`, delayMs]))
     this.#redriveTopic = options.deadLetterTopic === undefined ? null : redriveTopicOf(groupId)
@@ -120,15 +120,13 @@ export class RetryPolicy {
     const from = raw.headers[HEADER.redrivenFrom]
     if (from === undefined || raw.topic !== this.#redriveTopic) return null
     const { topic } = this.original(raw)
-    const matches = (one: Subscription): boolean =>
-      one instanceof RegExp ? topic.search(one) >= 0 : topic === (typeof one === 'string' ? one : one.name)
     if (String(from) !== this.#options.deadLetterTopic) {
       return new KafkaError(
         'INVALID_RECORD',
         `it was redriven from "${String(from)}", which is not the dead letter topic of this group`,
       )
     }
-    if (this.#subscription.some(matches)) return null
+    if (includesTopic(this.subscription, topic)) return null
     return new KafkaError('INVALID_RECORD', `it names the topic "${topic}", which this group does not read`)
   }
 

@@ -18,7 +18,10 @@ export interface RunOptions<R extends AnyRecord> {
   readonly eachBatch?: (batch: RecordBatch<R>) => unknown
   /** If false, only records that are resolved with `batch.resolve` count as processed. Default true. */
   readonly autoResolve?: boolean
-  /** @internal Bounds the records of an `eachBatch` call. Decoded records need many times their fetched size. */
+  /**
+   * The maximum number of records in one `eachBatch` call, like `max.poll.records`. By default, a batch has all fetched
+   * records of its partition.
+   */
   readonly maxBatchRecords?: number | undefined
   /** The maximum number of concurrent calls. Default 1. */
   readonly concurrency?: number

@@ -1,8 +1,9 @@
 import { type Address, BufferPool, formatAddress } from '@ottla/base'
-import { Channel, type ChannelOptions, ReadBuffer } from '@ottla/net'
+import { Channel, type ChannelOptions, ReadBuffer, type Traffic } from '@ottla/net'
 import { ErrorCode } from '@ottla/protocol'
 import { notify } from '../callbacks.ts'
 import { KafkaError, toKafkaError } from '../errors.ts'
+import type { ClientMetrics } from '../metrics.ts'
 import type { ClientWorld } from '../world.ts'
 import {
   type ConnectionEvent,
@@ -24,6 +25,8 @@ export class Channels {
   readonly #avoidedAt = new Map<string, number>()
   readonly #openChannel: (options: ChannelOptions) => Channel
   readonly #listener: EngineOptions['onConnectionEvent']
+  readonly #traffic: Traffic = { requests: 0, responses: 0, sentBytes: 0, receivedBytes: 0 }
+  readonly #counts = { connected: 0, disconnected: 0, rejected: 0 }
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
@@ -43,6 +46,7 @@ export class Channels {
       minLinkedBytes: MIN_LINKED_BYTES,
       maxIdleMs: options.connectionsMaxIdleMs ?? DEFAULT_CONNECTIONS_MAX_IDLE_MS,
       fallbackApiVersions: FALLBACK_API_VERSIONS,
+      traffic: this.#traffic,
       knownNodes: new Set(),
       isWrongNode: (errorCode) => WRONG_NODE_ERRORS.has(errorCode),
       ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),
@@ -73,6 +77,8 @@ export class Channels {
   }
 
   #onEvent(type: ConnectionEvent['type'], address: string, cause: Error | null): void {
+    if (type !== 'failed') this.#counts[type]++
+    else if (cause instanceof KafkaError && cause.code === 'SASL_AUTHENTICATION_FAILED') this.#counts.rejected++
     const listener = this.#listener
     if (listener === undefined) return
     const { clock, logger } = this.#options
@@ -81,6 +87,20 @@ export class Channels {
       logger?.log('error', '`onConnectionEvent` has failed', { reason: message })
     // Deferred, because the listener may call the client while the channel is changing its state.
     clock.defer(() => notify(() => listener({ type, address, error }), logFailure))
+  }
+
+  metrics(): ClientMetrics {
+    const { connected, disconnected, rejected } = this.#counts
+    return {
+      'connection-count': connected - disconnected,
+      'connection-creation-total': connected,
+      'connection-close-total': disconnected,
+      'failed-authentication-total': rejected,
+      'request-total': this.#traffic.requests,
+      'response-total': this.#traffic.responses,
+      'outgoing-byte-total': this.#traffic.sentBytes,
+      'incoming-byte-total': this.#traffic.receivedBytes,
+    }
   }
 
   /** Temporarily deprioritizes a broker in `best`. */

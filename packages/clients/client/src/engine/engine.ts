@@ -10,6 +10,7 @@ import {
 } from '@ottla/protocol'
 import { callProvider } from '../callbacks.ts'
 import { brokerError, isOutage, KafkaError, toKafkaError } from '../errors.ts'
+import type { ClientMetrics } from '../metrics.ts'
 import type { ClientWorld } from '../world.ts'
 import { Channels, parseAddress } from './channels.ts'
 import { Deadline, throwIfAborted } from './deadline.ts'
@@ -218,6 +219,10 @@ export class Engine {
   /** Returns the reason why brokers cannot be reached. null if there is no known problem. */
   problem(request: string): Error | null {
     return this.#discoveryError ?? this.#channels.problem(request)
+  }
+
+  metrics(): ClientMetrics {
+    return this.#channels.metrics()
   }
 
   closeLane(lane: string): void {

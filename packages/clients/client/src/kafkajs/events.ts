@@ -1,4 +1,5 @@
 import type { Clock } from '@ottla/base'
+import { toError } from '../errors.ts'
 import { KafkaJSNonRetriableError } from './errors.ts'
 import type { InstrumentationEvent, Logger } from './types/client.ts'
 
@@ -48,7 +49,7 @@ export class Events<Names extends object> {
     try {
       await listener(event)
     } catch (error) {
-      const { message, stack } = error as Error
+      const { message, stack } = toError(error)
       this.#logger.error(`Failed to execute listener: ${message}`, { eventName: event.type, stack })
     }
   }

@@ -1,4 +1,5 @@
 import type { Clock, Logger as EngineLogger, LogLevel } from '@ottla/base'
+import { logSafely } from '../logger.ts'
 import { logLevel } from './constants.ts'
 import { environment } from './environment.ts'
 import type { LogEntry, Logger, logCreator } from './types/client.ts'
@@ -17,7 +18,7 @@ export function createLogger(clock: Clock, level: logLevel, creator: logCreator)
         if (entryLevel > (namespaceLevel ?? rootLevel)) return
         const timestamp = new Date(clock.now()).toISOString()
         const log = { timestamp, logger: 'kafkajs', message, ...extra }
-        write({ namespace, level: entryLevel, label, log } as LogEntry)
+        logSafely(() => write({ namespace, level: entryLevel, label, log } as LogEntry), message)
       }
     }
     return {

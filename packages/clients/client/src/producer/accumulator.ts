@@ -29,6 +29,10 @@ export class Accumulator {
     return this.#pool.lentBytes >= this.#settings.bufferBytes
   }
 
+  get availableBytes(): number {
+    return Math.max(0, this.#settings.bufferBytes - this.#pool.lentBytes)
+  }
+
   /** True while any batch is unacknowledged. */
   get busy(): boolean {
     return this.#incompleteBatches.size > 0

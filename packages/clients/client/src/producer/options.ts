@@ -1,4 +1,5 @@
 import type { CompressionCodec } from '@ottla/protocol'
+import type { CustomPartitioner } from './custom-partitioner.ts'
 
 export interface ProducerOptions {
   /**
@@ -36,6 +37,11 @@ export interface ProducerOptions {
   readonly transactionTimeoutMs?: number
   /** Lets the broker create missing topics, if its configuration allows that. Default true. */
   readonly allowAutoTopicCreation?: boolean
+  /**
+   * Chooses the partition of each record that does not name one. If it throws, the call rejects and none of its records
+   * is sent. The default hashes the key like Java's producer.
+   */
+  readonly partitioner?: CustomPartitioner
   /** @internal The records that get a span. Default `all`. See `Spans.send`. */
   readonly traced?: 'all' | 'adopted' | 'none'
 }
@@ -54,4 +60,5 @@ export interface ProducerSettings {
   readonly transactionalId: string | null
   readonly transactionTimeoutMs: number
   readonly allowAutoTopicCreation: boolean
+  readonly partitioner: CustomPartitioner | null
 }

@@ -23,12 +23,14 @@ export class PendingSend {
   readonly calledAt: number
   readonly promise: Promise<RecordMetadata[]>
   readonly #results: RecordMetadata[] = []
+  readonly #recordCounts: { failed: number } | undefined
   #unsettledCount: number
   #error: Error | null = null
   #resolve!: (results: RecordMetadata[]) => void
   #reject!: (error: Error) => void
 
-  constructor(records: number, codec: CompressionCodec, calledAt: number) {
+  constructor(records: number, codec: CompressionCodec, calledAt: number, recordCounts?: { failed: number }) {
+    this.#recordCounts = recordCounts
     this.calledAt = calledAt
     this.size = records
     this.codec = codec
@@ -48,8 +50,14 @@ export class PendingSend {
 
   /** A record has failed. The call rejects when all its records are settled, so that none of them is stored later. */
   failed(error: Error): void {
+    if (this.#recordCounts !== undefined) this.#recordCounts.failed++
     this.#error ??= error
     this.#settleRecord()
+  }
+
+  /** Fails a call of which no record has reached a batch. */
+  failAll(error: Error): void {
+    for (let left = this.size; left > 0; left--) this.failed(error)
   }
 
   /** Rejects the call now, although some of its records are not settled. */

@@ -4,6 +4,7 @@ import { NO_HEADERS } from '../consumer/record.ts'
 import { abortedError } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError, toError } from '../errors.ts'
+import type { ProducerMetrics } from '../metrics.ts'
 import { SEND_OPTIONS } from '../option-names.ts'
 import type { Encoded, Serde, SerdeContext, Topic, TypedTopic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
@@ -133,6 +134,23 @@ export class Producer {
     }
   }
 
+  /** Returns the current metrics, under the names of Kafka's Java producer. */
+  metrics(): ProducerMetrics {
+    const { recordCounts, responseTimes, requestsInFlight } = this.#sender
+    const { avgMs, maxMs, throttleMaxMs } = responseTimes.recent()
+    return {
+      'record-send-total': recordCounts.sent,
+      'record-retry-total': recordCounts.retried,
+      'record-error-total': recordCounts.failed,
+      'requests-in-flight': requestsInFlight,
+      'request-latency-avg': avgMs,
+      'request-latency-max': maxMs,
+      'produce-throttle-time-max': throttleMaxMs,
+      'buffer-total-bytes': this.#settings.bufferBytes,
+      'buffer-available-bytes': this.#accumulator.availableBytes,
+    }
+  }
+
   /**
    * Sends all waiting records, and accepts no more. Records that are not stored after `timeoutMs` (default 30 s) fail
    * with CLOSED. Does not close the connections, because they belong to the `Kafka` object.
@@ -214,7 +232,12 @@ export class Producer {
       this.#topics.set(name, queue)
     }
     const codec = compression === undefined ? this.#settings.codec : codecOf(compression)
-    const pendingSend = new PendingSend(records.length, codec, this.#engine.world.clock.monotonic())
+    const pendingSend = new PendingSend(
+      records.length,
+      codec,
+      this.#engine.world.clock.monotonic(),
+      this.#sender.recordCounts,
+    )
     const encoded = this.#encode(topic, records, encryption)
     if (Array.isArray(encoded)) queue.add({ records: encoded, pendingSend })
     else this.#addWhenSerialized(queue, encoded as Promise<QueuedRecord[]>, pendingSend)

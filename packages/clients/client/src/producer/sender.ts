@@ -12,6 +12,7 @@ import { anyBroker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { DEFAULT_REQUEST_TIMEOUT_MS } from '../engine/options.ts'
 import { brokerError, KafkaError, toKafkaError } from '../errors.ts'
+import { ResponseTimes } from '../metrics.ts'
 import type { Batch } from './batch.ts'
 import { deliveryTimeout } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
@@ -59,6 +60,8 @@ export class Sender {
    */
   discarding: Error | null = null
   readonly transactions: Transactions | null
+  readonly recordCounts: { sent: number; retried: number; failed: number } = { sent: 0, retried: 0, failed: 0 }
+  readonly responseTimes: ResponseTimes
 
   constructor(engine: Engine, settings: ProducerSettings) {
     const { transactionalId, transactionTimeoutMs } = settings
@@ -68,6 +71,11 @@ export class Sender {
         : new Transactions(engine, transactionalId, transactionTimeoutMs, () => this.wakeAll())
     this.#engine = engine
     this.#settings = settings
+    this.responseTimes = new ResponseTimes(engine.world.clock)
+  }
+
+  get requestsInFlight(): number {
+    return [...this.#inFlight.values()].reduce((sum, count) => sum + count, 0)
   }
 
   /** Call when the queue has batches to send. */
@@ -166,7 +174,10 @@ export class Sender {
         break
       }
       this.#markReady(queue, -1)
-      batches.push({ queue, batch: queue.send(leader, this.#settings.idempotent) })
+      const batch = queue.send(leader, this.#settings.idempotent)
+      batches.push({ queue, batch })
+      this.recordCounts.sent += batch.count
+      if (batch.attempts > 1) this.recordCounts.retried += batch.count
       if (queue.next !== null) this.wake(queue)
     }
     return batches
@@ -277,11 +288,10 @@ export class Sender {
         await channel.sendOnly(ProduceRequestType, request, { maxVersion })
         for (const { queue, batch } of batches) queue.handleResponse(batch, NO_ACK_OUTCOME)
       } else {
-        this.#handleResponse(
-          batches,
-          await channel.request(ProduceRequestType, request, { maxVersion }),
-          channel.address,
-        )
+        const sentAt = this.#engine.world.clock.monotonic()
+        const response = await channel.request(ProduceRequestType, request, { maxVersion })
+        this.responseTimes.record(sentAt, response.throttleTimeMs)
+        this.#handleResponse(batches, response, channel.address)
       }
     } catch (error) {
       this.#handleFailure(batches, leader, error)

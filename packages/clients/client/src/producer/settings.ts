@@ -24,6 +24,7 @@ export function settingsOf(options: ProducerOptions): ProducerSettings {
     transactionalId,
     transactionTimeoutMs: options.transactionTimeoutMs ?? 60_000,
     allowAutoTopicCreation: options.allowAutoTopicCreation ?? true,
+    partitioner: options.partitioner ?? null,
   }
 }
 

@@ -1,10 +1,11 @@
 import type { Timer } from '@ottla/base'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
-import { KafkaError } from '../errors.ts'
+import { KafkaError, toError } from '../errors.ts'
 import type { Encoded } from '../topic.ts'
 import type { Accumulator } from './accumulator.ts'
 import type { EncodedRecord } from './batch.ts'
+import { customPartition } from './custom-partitioner.ts'
 import { deliveryTimeout } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
 import { PartitionQueue } from './partition-queue.ts'
@@ -22,7 +23,7 @@ export interface QueuedSend {
 
 export interface QueuedRecord extends EncodedRecord {
   /** -1 if the partitioner chooses it. */
-  readonly partition: number
+  partition: number
 }
 
 /** One topic's sends that are not yet partitioned, in call order. */
@@ -82,9 +83,28 @@ export class TopicQueue {
         return
       }
       this.#waiting.shift()
-      const { records, pendingSend } = next
+      const { pendingSend } = next
+      const records = this.#withCustomPartitions(info, next.records, pendingSend)
       for (let index = 0; index < records.length; index++)
         this.#appendToPartition(info, records[index]!, pendingSend, index)
+    }
+  }
+
+  /** If the application's partitioner fails, this fails the whole call and returns no records. */
+  #withCustomPartitions(
+    info: TopicInfo,
+    records: readonly QueuedRecord[],
+    pendingSend: PendingSend,
+  ): readonly QueuedRecord[] {
+    const { partitioner } = this.#settings
+    if (partitioner === null) return records
+    try {
+      for (const record of records)
+        if (record.partition < 0) record.partition = customPartition(partitioner, info, record)
+      return records
+    } catch (error) {
+      pendingSend.failAll(toError(error))
+      return []
     }
   }
 
@@ -93,15 +113,13 @@ export class TopicQueue {
     const at = this.#waiting.indexOf(pending)
     if (at < 0) return
     this.#waiting.splice(at, 1)
-    for (let left = pending.pendingSend.size; left > 0; left--) pending.pendingSend.failed(error)
+    pending.pendingSend.failAll(error)
     this.pump()
   }
 
   /** Fails the oldest `count` calls. */
   fail(error: Error, count: number = this.#waiting.length): void {
-    for (const { pendingSend } of this.#waiting.splice(0, count)) {
-      for (let left = pendingSend.size; left > 0; left--) pendingSend.failed(error)
-    }
+    for (const { pendingSend } of this.#waiting.splice(0, count)) pendingSend.failAll(error)
     this.#scheduleExpiry()
   }
 

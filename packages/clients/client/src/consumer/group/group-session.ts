@@ -29,6 +29,9 @@ export class GroupSession implements Assignee {
   #membership: Membership | null = null
   #joined: Promise<void> | null = null
   #topics: readonly string[] = []
+  /** Counts calls of `subscribe`, each of which invalidates a resolution of topics that is in progress. */
+  #subscriptionVersion = 0
+  commitCount = 0
   /** Revoked partitions whose records are still being processed. */
   #revokedInProgress: { readonly partition: AssignedPartition; readonly identity: ConsumerGroupMetadata }[] = []
   #closed = false
@@ -93,6 +96,7 @@ export class GroupSession implements Assignee {
   }
 
   async #join(resolveTopics: () => Promise<readonly string[]>): Promise<void> {
+    const version = this.#subscriptionVersion
     const topics = await resolveTopics()
     await this.#starts.recordInitialTopics(topics)
     if (this.#closed) return
@@ -101,10 +105,34 @@ export class GroupSession implements Assignee {
     const usesServerAssignment =
       protocol === 'consumer' || (protocol === 'auto' && (await serves(this.#engine, groupId)))
     if (this.#closed) return
-    this.#topics = topics
+    if (version === this.#subscriptionVersion) this.#topics = topics
     this.#start(usesServerAssignment)
-    this.#watchTopics(resolveTopics, topics)
+    this.#watchTopics(resolveTopics)
     this.startAutoCommit()
+  }
+
+  /** Changes the topics. `added` are those that the previous subscription did not cover. */
+  subscribe(topics: readonly string[], added: readonly string[]): void {
+    this.#subscriptionVersion++
+    this.#starts.recordTopics(added)
+    this.#setTopics(topics)
+  }
+
+  #setTopics(topics: readonly string[]): void {
+    if (topics.join() === this.#topics.join()) return
+    this.#topics = topics
+    this.#suspendUnsubscribed()
+    this.#membership?.subscribe(topics)
+  }
+
+  /** The group needs a rebalance to revoke partitions, and may meanwhile still assign some of the former topics. */
+  #suspendUnsubscribed(): void {
+    if (this.#subscriptionVersion === 0 || this.#joined === null) return
+    const subscribed = new Set(this.#topics)
+    for (const partition of this.#fetcher.partitions.values())
+      partition.setUnsubscribed(!subscribed.has(partition.topic))
+    this.#fetcher.wake()
+    this.#feed.wake()
   }
 
   #start(usesServerAssignment: boolean): void {
@@ -215,6 +243,7 @@ export class GroupSession implements Assignee {
       this.#fetcher.add(assigned)
       return assigned
     })
+    this.#suspendUnsubscribed()
     // Commit now, because the next record may outlast the session, too.
     if (former.size > 0) await this.#commitProcessed(added).catch((error: unknown) => this.#logCommitFailure(error))
     await ready()
@@ -356,6 +385,7 @@ export class GroupSession implements Assignee {
     for (let attempt = 1; ; attempt++) {
       try {
         await commitOffsets(this.#engine, this.identity, offsets, totalTimeoutMs, idOf)
+        if (offsets.length > 0) this.commitCount++
         return
       } catch (error) {
         const isStale = error instanceof KafkaError && error.errorCode === ErrorCode.STALE_MEMBER_EPOCH
@@ -378,16 +408,16 @@ export class GroupSession implements Assignee {
     })
   }
 
-  #watchTopics(resolveTopics: () => Promise<readonly string[]>, before: readonly string[]): void {
+  #watchTopics(resolveTopics: () => Promise<readonly string[]>): void {
     const { metadataMaxAgeMs = DEFAULT_METADATA_MAX_AGE_MS } = this.#engine.options
     this.#topicsTimer = this.#engine.world.clock.schedule(metadataMaxAgeMs, () => {
+      const version = this.#subscriptionVersion
       resolveTopics()
-        .catch(() => before)
+        .catch(() => this.#topics)
         .then((topics) => {
           if (this.#joined === null || this.#feed.stopped) return
-          if (topics.join() !== before.join()) this.#membership?.subscribe(topics)
-          this.#topics = topics
-          this.#watchTopics(resolveTopics, topics)
+          if (version === this.#subscriptionVersion) this.#setTopics(topics)
+          this.#watchTopics(resolveTopics)
         })
         .catch((error: unknown) => this.failed(error as Error))
     })

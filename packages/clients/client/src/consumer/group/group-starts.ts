@@ -10,8 +10,9 @@ import type { OffsetAndMetadata } from './group-offsets.ts'
 export class GroupStarts {
   readonly #engine: Engine
   readonly #settings: FetchSettings
-  /** The subscribed topics when the consumer first joined. null before that. */
-  #initialTopics: ReadonlyMap<string, TopicInfo | null> | null = null
+  /** Each topic as it was when the consumer first joined, or when the application subscribed to it later. */
+  readonly #initialTopics = new Map<string, TopicInfo | null>()
+  #hasJoined = false
   /** Partitions lost before their progress was committed. `expiresAt` is a monotonic expiry time. */
   readonly #lost = new Map<string, { readonly assigned: AssignedPartition; readonly expiresAt: number }>()
 
@@ -22,9 +23,15 @@ export class GroupStarts {
 
   /** Call before the consumer joins. */
   async recordInitialTopics(topics: readonly string[]): Promise<void> {
-    if (this.#initialTopics !== null) return
+    if (this.#hasJoined) return
     await this.#engine.refresh(topics)
-    this.#initialTopics = new Map(topics.map((name) => [name, this.#engine.metadata.topic(name)]))
+    this.#hasJoined = true
+    this.recordTopics(topics)
+  }
+
+  /** The metadata of the topics must be fresh. */
+  recordTopics(topics: readonly string[]): void {
+    for (const name of topics) this.#initialTopics.set(name, this.#engine.metadata.topic(name))
   }
 
   /** Keeps the progress in these partitions for `keepMs`, in case this member gets them back. */
@@ -66,7 +73,7 @@ export class GroupStarts {
 
   /** True if the partition was created after this consumer joined. */
   #isNew({ topic, partition, topicId }: AssignedPartition): boolean {
-    if (this.#initialTopics === null) return false
+    if (!this.#hasJoined) return false
     const first = this.#initialTopics.get(topic) ?? null
     return first === null || partition >= first.partitions.length || (topicId !== ZERO_UUID && topicId !== first.id)
   }

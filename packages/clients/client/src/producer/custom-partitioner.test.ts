@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest'
+import { partitionOfKey } from '../index.ts'
+import { startClient } from '../service.test-support.ts'
+
+const CLUSTER = { topics: [{ name: 'orders', partitions: 8 }] }
+
+it('yields to an explicit partition, and can defer to the default', async () => {
+  const producer = (await startClient({}, CLUSTER)).kafka.producer({
+    partitioner: ({ value, partitions }) => (String(value) === 'urgent' ? partitions.length - 1 : undefined),
+  })
+  const sent = await producer.sendBatch('orders', [
+    { key: 'a', value: new TextEncoder().encode('not urgent').subarray(4) },
+    { key: 'a', value: 'urgent', partition: 1 },
+    { key: 'a', value: null },
+  ])
+  expect(sent.map(({ partition }) => partition)).toEqual([7, 1, partitionOfKey(Buffer.from('a'), 8)])
+})
+
+it.each<[string, () => unknown]>([
+  ['JSON', () => JSON.parse('{')],
+  ['must not be async', () => Promise.reject(new Error('too late'))],
+  ['returned 8', () => 8],
+  ['returned -1', () => -1],
+  ['returned NaN', () => NaN],
+  ['type string', () => '1'],
+])('fails only the affected call, and sends none of its records: %s', async (message, fail) => {
+  const { kafka } = await startClient({}, CLUSTER)
+  const producer = kafka.producer({ partitioner: ({ key }) => (key === null ? 0 : (fail() as number)) })
+  const failed = producer.sendBatch('orders', [{ value: 'a' }, { key: 'bad', value: 'b' }])
+  const next = producer.send('orders', { value: 'c' })
+  await expect(failed).rejects.toThrow(message)
+  expect(await next).toMatchObject({ partition: 0, offset: 0 })
+})
