@@ -113,6 +113,7 @@ export const stages: readonly Stage[] = [
   interop('clients/kafkajs-suite', 200),
   interop('clients/kafkajs-types', 10, { requiredBy: [...CLIENT, 'packages/app/kafkajs/'] }),
   interop('clients/nextjs', 120, { covers: ['docs/frameworks/nextjs.md'] }),
+  interop('clients/production', 70, { relatedTo: CLIENT }),
   interop('clients/share-groups', 50, { relatedTo: BROKER }),
   interop('cluster/backup', 60, {
     requiredBy: ['packages/services/backup/', 'packages/core/object-store/'],

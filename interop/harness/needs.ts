@@ -23,6 +23,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'clients/kafkajs-suite': ['kafka-3.9.2'],
   'clients/kafkajs-types': ['npm'],
   'clients/nextjs': ['npm-bundlers'],
+  'clients/production': ['kafka', 'npm-loggers'],
   'clients/share-groups': ['kafka', 'java-client'],
   'cluster/controller-failover': ['kafka', 'kafka-4.3.1'],
   'cluster/dead-broker': ['network-tools'],

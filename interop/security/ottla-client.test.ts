@@ -16,10 +16,10 @@ const isOttla = askedServer === 'ottla'
 const { target: server, plain, sasl, tls, ca } = await (isOttla ? securedOttla() : securedKafka(version))
 
 /** An unsigned token. The settings of the servers accept it. */
-function unsignedToken(): string {
+function unsignedToken(lifetimeSeconds = 3600): string {
   const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
   const now = Date.now() / 1000
-  return `${part({ alg: 'none' })}.${part({ sub: 'alice', iat: now, exp: now + 3600 })}.`
+  return `${part({ alg: 'none' })}.${part({ sub: 'alice', iat: now, exp: now + lifetimeSeconds })}.`
 }
 
 async function sends(options: KafkaOptions): Promise<void> {
@@ -173,6 +173,21 @@ test('SASL SCRAM-SHA-512', () => sends({ brokers: [sasl], sasl: { mechanism: 'sc
 test('SASL OAUTHBEARER', () =>
   sends({ brokers: [sasl], sasl: { mechanism: 'oauthbearer', token: () => ({ value: unsignedToken() }) } }))
 test('sessions are renewed', () => renewsSessions({ mechanism: 'scram-sha-256', ...USER }))
+
+test('a busy producer survives tokens that are cached until they expire', async () => {
+  let cached = { value: '', expiresAt: 0 }
+  let issued = 0
+  const token = (): { value: string } => {
+    if (Date.now() >= cached.expiresAt) {
+      cached = { expiresAt: Date.now() + 3000, value: unsignedToken(3) }
+      issued++
+    }
+    return cached
+  }
+  await using kafka = new Kafka({ brokers: [sasl], sasl: { mechanism: 'oauthbearer', token }, logger: 'error' })
+  const producer = kafka.producer()
+  while (issued < 5) await producer.send('security', { value: 'hello' })
+})
 
 test('transactions', async () => {
   await using client = new Kafka({ brokers: [plain] })

@@ -65,6 +65,7 @@ export default {
         '/docs/project': 'Project file',
         '/docs/dead-letters': 'Dead letters',
         '/docs/client/admin': 'Admin',
+        '/docs/client/production': 'Running in production',
         '/docs/client/tracing': 'Tracing',
         '/docs/client/kafkajs': 'Migrate from KafkaJS',
         '/docs/share-groups': 'Share groups',

@@ -22,6 +22,7 @@ const pages: Readonly<Record<string, { readonly prints: readonly unknown[][]; re
     ],
     end: 'await kafka.close()',
   },
+  'production.md': { prints: [[200, 'up'], [0], [2], [1], ['refunds'], [4, 4]] },
   'tracing.md': { prints: [['a book']], end: 'await kafka.close()' },
   'kafkajs.md': { prints: [['anna orders a book']], end: 'export { consumer }' },
 }

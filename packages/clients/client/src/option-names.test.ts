@@ -46,7 +46,7 @@ it.each<[keyof typeof CALLS, object, string]>([
   ['client', { sasl: { ...plain, tls: true } }, '`sasl` has no option `tls`'],
   ['client', { sasl: { mechanism: 'oauthbearer', oauthBearerProvider: noop } }, 'Did you mean token?'],
   ['client', { registry: { url: 'https://a', tls: { serverName: 'a' } } }, 'Did you mean servername?'],
-  ['client', { logger: { info: noop, child: noop } }, 'need an adapter'],
+  ['client', { logger: { info: noop, child: noop } }, 'debug, info, warn and error'],
   ['client', { requestTimeoutMs: Number.NaN }, 'received NaN'],
   ['client', { brokers: ['a:1, SASL_SSL://b:1'], sasl: plain }, 'TLS is not enabled'],
   ['connect', { brokers: () => ['SSL://127.0.0.1:1'] }, 'TLS is not enabled'],

@@ -1,3 +1,4 @@
+import { requireSync } from '../callbacks.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import type { CompressionName } from '../producer/options.ts'
@@ -249,7 +250,9 @@ class ProducerPool {
     const metadata = partitionMetadata(partitions)
     return messages.map((message) => {
       const { key = null, value, headers, timestamp } = message
-      const partition = Number(this.#partitioner({ topic: name, partitionMetadata: metadata, message }))
+      const partition = Number(
+        requireSync('partitioner', this.#partitioner({ topic: name, partitionMetadata: metadata, message })),
+      )
       const record: { -readonly [Name in keyof EngineRecord]: EngineRecord[Name] } = { key, value, partition }
       if (headers) record.headers = headersOf(headers)
       if (timestamp) record.timestamp = Number(timestamp)
