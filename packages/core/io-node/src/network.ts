@@ -2,6 +2,7 @@ import net from 'node:net'
 import tls, { type ConnectionOptions } from 'node:tls'
 import {
   type Address,
+  after,
   ConnectFailedError,
   formatAddress,
   type Listener,
@@ -75,8 +76,9 @@ export class NodeNetwork implements Network {
     })
   }
 
+  /** Opens the socket synchronously unless the TLS options are async. Connect's address allowlist relies on that. */
   async connect(address: Address, signal?: AbortSignal): Promise<Transport> {
-    if (this.#tls !== null) return await this.#connectTls(address, await this.#tls(), signal)
+    if (this.#tls !== null) return await after(this.#tls(), (options) => this.#connectTls(address, options, signal))
     const open = (onReady: () => void): net.Socket => {
       // Pause the socket, so that it does not read before the transport is started.
       const socket = new net.Socket().pause().connect({ host: address.host, port: address.port })

@@ -159,10 +159,10 @@ function guardSockets(): void {
 /** The worker's client connects lazily, possibly from within a task's scope. */
 function exempt(network: Network): void {
   const connect = network.connect.bind(network)
-  network.connect = (address) => {
+  network.connect = (address, signal) => {
     isExempt = true
     try {
-      return connect(address)
+      return connect(address, signal)
     } finally {
       isExempt = false
     }
