@@ -37,7 +37,11 @@ const DURATIONS = [
  * Rejects with a KafkaError INVALID_ARGUMENT if a file is unreadable, or a property is unknown or invalid.
  */
 export async function readClientProperties(path: string, options: ClientPropertiesOptions = {}): Promise<KafkaOptions> {
-  const { overrides = {}, mskSigner, onWarning = (message) => stderrLogger().log('warn', message, {}) } = options
+  const {
+    overrides = {},
+    mskSigner,
+    onWarning = (message: string) => stderrLogger().log('warn', message, {}),
+  } = options
   const text = await readConfigFile(path).catch((error: { code?: string }) => {
     throw invalid(`${path} cannot be read: ${error.code}`)
   })
@@ -67,11 +71,7 @@ export async function kafkaOptionsOf(
     throw invalid(`security.protocol=${protocol}: write PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
   }
   const hasTls = protocol.endsWith('SSL')
-  const bootstrapServers = properties.take('bootstrap.servers') ?? ''
-  if (!hasTls && /SSL:\/\//i.test(bootstrapServers)) {
-    throw invalid('bootstrap.servers names a TLS listener: set security.protocol to SSL or SASL_SSL')
-  }
-  const brokers = parseBootstrapServers(bootstrapServers)
+  const brokers = brokersOf(properties, hasTls)
   const tls = await tlsOf(properties)
   const sasl = await saslOf(properties, { ...context, brokers, tls: hasTls ? tls : null })
   const clientId = properties.take('client.id')
@@ -99,6 +99,14 @@ export async function kafkaOptionsOf(
 export function namesBrokers(properties: ReadonlyMap<string, string>, brokers: readonly string[]): boolean {
   const named = parseBootstrapServers(properties.get('bootstrap.servers') ?? '')
   return brokers.every((address) => named.includes(address))
+}
+
+function brokersOf(properties: PropertyReader, hasTls: boolean): string[] {
+  const list = properties.take('bootstrap.servers') ?? ''
+  if (!hasTls && /SSL:\/\//i.test(list)) {
+    throw invalid('bootstrap.servers names a TLS listener: set security.protocol to SSL or SASL_SSL')
+  }
+  return parseBootstrapServers(list)
 }
 
 /** Confluent Cloud prints its endpoints as `SASL_SSL://host:port`. */

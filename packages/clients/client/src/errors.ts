@@ -135,7 +135,7 @@ export function toError(thrown: unknown): Error {
 }
 
 /** Whether the cluster lacks an API or denies it to this user, as managed services do with many admin APIs. */
-export function isUnavailableApi(error: unknown): error is KafkaError {
+export function isUnavailableApi(error: unknown): error is KafkaError & { readonly retriable: false } {
   return error instanceof KafkaError && /UNSUPPORTED_VERSION|AUTHORIZATION_FAILED/.test(error.code)
 }
 
