@@ -47,9 +47,7 @@ export async function checkService(
   await server.broker(1).start()
   await expect.poll(() => statusOf('/health'), WAIT).toBe(200)
   expect(await order('first')).toBe(201)
-  // A consumer that crashed during the outage blocks its group until its session expires.
-  const laterOutput = (): Promise<string> => server.clock.advance('1s').then(() => service.output())
-  if (hasConsumer) await expect.poll(laterOutput, WAIT).toContain('billing order first')
+  if (hasConsumer) await expect.poll(() => service.output(), WAIT).toContain('billing order first')
 
   const delay = server.faults.delay('Produce', 1000)
   const inProgress = order('last')

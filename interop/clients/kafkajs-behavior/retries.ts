@@ -104,6 +104,20 @@ function consumerOutage(restart: boolean): Scenario {
   }
 }
 
+/** Compares whether the consumer crashes and restarts. KafkaJS wraps the error differently for each request. */
+function failingRequest(...[api, error]: Parameters<Clients['server']['faults']['fail']>): Scenario {
+  return async (clients) => {
+    const consumer = await subscribed(clients, retry(2), { ...retry(2), heartbeatInterval: 50 })
+    const restarts: boolean[] = []
+    consumer.on(consumer.events.CRASH, ({ payload }) => restarts.push(payload.restart))
+    const fault = clients.server.faults.fail(api, error, { times: Infinity })
+    void consumer.run({ eachMessage: async () => {} })
+    await waitUntil(() => restarts.length > 0)
+    fault.cancel()
+    return restarts[0]
+  }
+}
+
 const noRestart = { restartOnFailure: async (): Promise<boolean> => false }
 
 export const retries: Readonly<Record<string, Scenario>> = {
@@ -143,6 +157,24 @@ export const retries: Readonly<Record<string, Scenario>> = {
     await killBroker(clients)
     return [await outcomeOf(consumer.run({ eachMessage: async () => {} })), await crash]
   },
+  'a failing `brokers` function during an outage': async (clients) => {
+    const { server } = clients
+    const brokers = async (): Promise<string[]> =>
+      server.broker(1).isRunning ? server.brokers : await Promise.reject(new Error('discovery failed'))
+    const consumer = await subscribed(clients, { ...retry(1), brokers }, retry(1))
+    const restarts: boolean[] = []
+    consumer.on(consumer.events.CRASH, ({ payload }) => restarts.push(payload.restart))
+    await consumer.run({ eachMessage: async () => {} })
+    await killBroker(clients)
+    await waitUntil(() => restarts.length >= 2)
+    return restarts.slice(0, 2)
+  },
+  'a denied fetch': failingRequest('Fetch', 'TOPIC_AUTHORIZATION_FAILED'),
+  'a denied join': failingRequest('JoinGroup', 'GROUP_AUTHORIZATION_FAILED'),
+  'a denied commit': failingRequest('OffsetCommit', 'GROUP_AUTHORIZATION_FAILED'),
+  'a denied heartbeat': failingRequest('Heartbeat', 'GROUP_AUTHORIZATION_FAILED'),
+  'a partition that stays unreadable': failingRequest('Fetch', 'KAFKA_STORAGE_ERROR'),
+  'a coordinator that stays unavailable': failingRequest('Heartbeat', 'COORDINATOR_NOT_AVAILABLE'),
   'a failing handler': failingHandler(new Error('failed'), {}, retry(2)),
   'a handler with a bug': failingHandler(new TypeError('failed'), {}, retry(2)),
   'a permanent error with a retriable cause': failingHandler(

@@ -1,12 +1,6 @@
 import { formatAddress, Mutex, NetworkError } from '@ottla/base'
 import { Channel, type ChannelOptions } from '@ottla/net'
-import {
-  ApiKey,
-  type FetchResponse,
-  type MetadataResponse,
-  type ProduceRequest,
-  type RequestType,
-} from '@ottla/protocol'
+import { ApiKey, type FetchResponse, type ProduceRequest, type RequestType } from '@ottla/protocol'
 import { hasCustomCodecs, withCustomCompression, withCustomDecompression } from './compression.ts'
 
 export interface ChannelHooks {
@@ -15,7 +9,7 @@ export interface ChannelHooks {
   onQueueSize(broker: string, queueSize: number): void
   onRequest(apiKey: number, address: ChannelOptions['address']): void
   onConnectionFailure(): void
-  onMetadata(response: MetadataResponse): void
+  onResponse(apiKey: number, response: unknown): void
 }
 
 type Body<Q> = Q | ((version: number) => Q)
@@ -44,7 +38,7 @@ export class KafkaJsChannel extends Channel {
       if (error instanceof NetworkError) this.#hooks.onConnectionFailure()
       throw error
     })
-    if (type.key === ApiKey.Metadata) this.#hooks.onMetadata(response as MetadataResponse)
+    this.#hooks.onResponse(type.key, response)
     if (type.key !== ApiKey.Fetch || !hasCustomCodecs()) return response
     return (await withCustomDecompression(response as FetchResponse)) as R
   }

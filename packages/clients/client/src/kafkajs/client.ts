@@ -1,6 +1,6 @@
 import { type ConnectionOptions, SocketNetwork } from '@ottla/io-node'
 import type { ChannelOptions, Exchange } from '@ottla/net'
-import { ApiKey, MetadataRequestType } from '@ottla/protocol'
+import { ApiKey, MetadataRequestType, type MetadataResponse } from '@ottla/protocol'
 import { clientAuthenticator } from '../authenticator.ts'
 import { anyBroker } from '../engine/destination.ts'
 import { Engine } from '../engine/engine.ts'
@@ -42,7 +42,8 @@ export interface ClientOptions<Names extends CommonEvents> {
   readonly onRequest?: ChannelHooks['onRequest']
   /** Called when a request fails for lack of a connection or a response. */
   readonly onConnectionFailure?: () => void
-  /** Called after each response. */
+  readonly onResponse?: ChannelHooks['onResponse']
+  /** Called after each response, with its timing. */
   readonly onExchange?: (exchange: Exchange) => void
 }
 
@@ -151,7 +152,10 @@ export class Client<Names extends CommonEvents> {
         this.events.emit(this.events.names.REQUEST_QUEUE_SIZE, { broker, clientId, queueSize }),
       onRequest,
       onConnectionFailure: () => this.#options.onConnectionFailure?.(),
-      onMetadata: ({ clusterId }) => this.cluster.update(clusterId),
+      onResponse: (apiKey, response) => {
+        if (apiKey === ApiKey.Metadata) this.cluster.update((response as MetadataResponse).clusterId)
+        this.#options.onResponse?.(apiKey, response)
+      },
     }
     const options = {
       brokers: typeof brokers === 'function' ? () => resolveBrokers(brokers) : validateBrokers(brokers),
@@ -216,7 +220,7 @@ function requestTimeoutOf(config: KafkaConfig): number {
 
 function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logger): ClientWorld {
   if (given !== undefined) return given
-  const world = nodeWorld({ logger: engineLogger(logger), tls: ssl || false })
+  const world = nodeWorld({ logger: engineLogger(logger.namespace('Cluster')), tls: ssl || false })
   if (socketFactory === undefined) return world
   // Without TLS, KafkaJS passes null, and socket factories check that.
   const options = (ssl === true ? {} : ssl || null) as ConnectionOptions

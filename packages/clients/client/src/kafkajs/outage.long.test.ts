@@ -16,7 +16,9 @@ async function startShop(config: Partial<KafkaConfig>, replicationFactor = 3) {
   const consumer = kafka.consumer({
     groupId: 'billing',
     maxWaitTimeInMs: 100,
-    sessionTimeout: 6000,
+    // A restarted consumer must not wait for the session of its former self.
+    sessionTimeout: 600_000,
+    rebalanceTimeout: 600_000,
     heartbeatInterval: 500,
   })
   onTestFinished(async () => void (await Promise.all([producer.disconnect(), consumer.disconnect()])))

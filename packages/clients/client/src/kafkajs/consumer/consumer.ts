@@ -7,6 +7,7 @@ import { integerOf } from '../loose-values.ts'
 import { retryOf } from '../retry.ts'
 import type { KafkaConfig, Logger } from '../types/client.ts'
 import type { Consumer, ConsumerConfig, ConsumerEvents } from '../types/consumer.ts'
+import type { TopicPartitionOffsetAndMetadata } from '../types/offsets.ts'
 import { checkCommit, checkSeek, checkSelection } from './check.ts'
 import { runOptions } from './options.ts'
 import { Session } from './session.ts'
@@ -52,6 +53,7 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
     tracing,
     onRequest: (apiKey, address) => session.handleRequest(apiKey, address),
     onConnectionFailure: () => session.handleConnectionFailure(),
+    onResponse: (apiKey, response) => session.handleResponse(apiKey, response),
     onExchange: (exchange) => session.handleExchange(exchange),
   })
   // Without its own `retry`, a KafkaJS consumer retries its handler five times, whatever the client's `retries`.
@@ -69,7 +71,8 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
     subscribe: async (subscription) => session.subscribe(subscription),
     run: async (runConfig = {}) => await session.run(runOptions(runConfig)),
     stop: () => session.stop(),
-    commitOffsets: async (offsets = []) => {
+    commitOffsets: async (given?: TopicPartitionOffsetAndMetadata[]) => {
+      const offsets = given ?? []
       checkCommit(offsets)
       const positions = offsets.map(({ topic, partition, offset, metadata }) => {
         return { topic, partition: Number(partition), offset: Number(offset), ...(metadata ? { metadata } : {}) }

@@ -1,11 +1,13 @@
 import { type Address, formatAddress, ZERO_UUID } from '@ottla/base'
-import { FindCoordinatorRequestType, MetadataRequestType } from '@ottla/protocol'
+import { ApiKey, FindCoordinatorRequestType, MetadataRequestType } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { anyBroker } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { toKafkaError } from '../../errors.ts'
 import { KafkaJSNumberOfRetriesExceeded } from '../errors.ts'
-import { type Retry, withRetries } from '../retry.ts'
+import { protocolError } from '../protocol-errors.ts'
+import { type Retry, retryTimeOf, withRetries } from '../retry.ts'
+import { ErrorStreaks } from './error-streaks.ts'
 
 interface OutageMonitorOptions {
   readonly engine: Engine
@@ -23,11 +25,25 @@ interface OutageMonitorOptions {
 export class OutageMonitor {
   readonly #options: OutageMonitorOptions
   readonly #closed = new AbortController()
+  readonly #errorStreaks: ErrorStreaks
   #isProbing = false
   #isCoordinatorReachable = false
 
   constructor(options: OutageMonitorOptions) {
     this.#options = options
+    this.#errorStreaks = new ErrorStreaks(options.engine.world.clock, options.retry)
+  }
+
+  /** Reachable brokers can have an outage too, for example when they keep reporting a storage error. */
+  handleResponse(apiKey: number, response: unknown): void {
+    const errorCode = this.#errorStreaks.record(apiKey, response)
+    if (errorCode === null) return
+    const { retry } = this.#options
+    const progress = { retryCount: retry.retries, retryTime: retryTimeOf(retry, retry.retries) }
+    this.#options.onOutage(
+      new KafkaJSNumberOfRetriesExceeded(protocolError(errorCode), progress),
+      apiKey === ApiKey.Fetch,
+    )
   }
 
   async check(): Promise<void> {

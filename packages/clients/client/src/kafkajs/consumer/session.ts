@@ -1,10 +1,11 @@
 import type { Address, Timer } from '@ottla/base'
 import { sleep } from '@ottla/base'
 import type { Exchange } from '@ottla/net'
-import { ApiKey } from '@ottla/protocol'
+import { ApiKey, LeaveGroupRequestType } from '@ottla/protocol'
 import { Consumer as EngineConsumer } from '../../consumer/consumer.ts'
 import type { OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
+import { groupCoordinator } from '../../engine/destination.ts'
 import { Spans } from '../../tracing/spans.ts'
 import type { Client } from '../client.ts'
 import { reasonOf, reconnectError } from '../convert-error.ts'
@@ -47,6 +48,8 @@ export class Session {
   #hasHandler = true
   /** CONNECT waits for a broker's response, or health checks would recover with each restart during an outage. */
   #isConnectPending = false
+  /** The members that crashed in an outage, and so may not have left the group. Cleared by the next join. */
+  readonly #abandonedMemberIds = new Set<string>()
   #rebalanceStartedAt = 0
   #onJoined: () => void = () => {}
 
@@ -137,7 +140,19 @@ export class Session {
   /** Emits the events that KafkaJS has before requests. */
   handleRequest(apiKey: number, address: Address): void {
     if (apiKey === ApiKey.Fetch) this.#fetchEvents?.began(address)
-    if (apiKey === ApiKey.JoinGroup && this.#consumer !== null) this.#emitRebalancing(this.#consumer)
+    if (apiKey !== ApiKey.JoinGroup || this.#consumer === null) return
+    for (const memberId of this.#abandonedMemberIds) this.#removeMember(memberId)
+    this.#emitRebalancing(this.#consumer)
+  }
+
+  /** Best effort. Otherwise the whole group would wait for that member's session to expire. */
+  #removeMember(memberId: string): void {
+    const { groupId } = this.#options
+    const request = LeaveGroupRequestType.create({ groupId, memberId })
+    // Later versions have another format, for several members.
+    this.#client.engine
+      .attempt(LeaveGroupRequestType, request, groupCoordinator(groupId), { maxVersion: 2 })
+      .catch(() => {})
   }
 
   /** Emits the events that KafkaJS has after responses. */
@@ -149,6 +164,10 @@ export class Session {
     if (apiKey === ApiKey.Fetch) this.#fetchEvents?.ended(address, durationMs)
     if (apiKey === ApiKey.Heartbeat && this.#consumer !== null)
       this.#emit('HEARTBEAT', this.#memberFields(this.#consumer))
+  }
+
+  handleResponse(apiKey: number, response: unknown): void {
+    this.#outageMonitor?.handleResponse(apiKey, response)
   }
 
   handleConnectionFailure(): void {
@@ -190,6 +209,8 @@ export class Session {
       assignment: () => consumer.assignment,
       onOutage: (error, isCoordinatorReachable) => {
         const hasJoined = this.#fetchEvents !== null
+        const { memberId } = consumer.groupMetadata
+        if (memberId !== '') this.#abandonedMemberIds.add(memberId)
         crashed = this.#crash(consumer, config, hasJoined ? reconnectError(error) : error)
         // The final commit and LeaveGroup cannot succeed, and their retries would only delay the event.
         if (!isCoordinatorReachable) engine.close()
@@ -231,6 +252,7 @@ export class Session {
       groupProtocol: assignor,
       duration: Math.round(this.#client.world.clock.monotonic() - this.#rebalanceStartedAt),
     }
+    this.#abandonedMemberIds.clear()
     this.#emit('GROUP_JOIN', payload)
     this.#client.logger.namespace('ConsumerGroup').info('Consumer has joined the group', payload)
     const maxWaitTimeInMs = integerOf('maxWaitTimeInMs', this.#options.maxWaitTimeInMs) ?? 5000
