@@ -18,7 +18,7 @@ describe('health', () => {
 
   it('says why a cluster has never been reached', async () => {
     await using kafka = new Kafka({ brokers: ['127.0.0.1:1'], logger: silentLogger })
-    const reason = expect.stringContaining('ECONNREFUSED')
+    const reason: unknown = expect.stringContaining('ECONNREFUSED')
     await eventually(() => kafka.health({ timeoutMs: 50 })).toMatchObject({ status: 'down', reason })
   })
 
@@ -26,7 +26,7 @@ describe('health', () => {
     const { server, kafka } = await startClient({}, { brokers: 3 })
     await eventually(() => kafka.health()).toMatchObject({ status: 'up' })
     server.faults.delay('Metadata', '1h', { broker: 2, times: Infinity })
-    const reason = expect.stringContaining('broker 2')
+    const reason: unknown = expect.stringContaining('broker 2')
     await eventually(() => kafka.health({ timeoutMs: 200 })).toMatchObject({ status: 'degraded', reason })
   })
 

@@ -12,7 +12,13 @@ export async function startClient(
 ): Promise<{ server: RunningKafka; kafka: Kafka }> {
   const server = await startKafka({ topics: [{ name: 'orders', partitions: 1 }], ...cluster })
   const kafka = new Kafka({ brokers: server.brokers, logger: silentLogger, ...options })
-  onTestFinished(() => kafka.close().finally(() => server.stop()))
+  onTestFinished(async () => {
+    try {
+      await kafka.close()
+    } finally {
+      await server.stop()
+    }
+  })
   return { server, kafka }
 }
 
@@ -21,7 +27,7 @@ export function eventually<T>(read: () => T): ReturnType<typeof expect.poll<T>> 
 }
 
 /** A real world whose clocks can jump ahead without firing timers, as they do for a frozen process. */
-export function steppedWorld(): { world: ClientWorld; skip(by: { monotonicMs?: number; wallMs?: number }): void } {
+export function steppedWorld(): { world: ClientWorld; skip: (by: { monotonicMs?: number; wallMs?: number }) => void } {
   const real = nodeWorld({ logger: silentLogger })
   const skipped = { monotonicMs: 0, wallMs: 0 }
   const clock: Clock = {

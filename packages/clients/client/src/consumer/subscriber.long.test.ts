@@ -88,6 +88,9 @@ it('deserializes an added typed topic, and cannot be mixed with assign', async (
   const typed = (name: string) => topic(name, { value: json<number>() })
   const consumer = (await start()).consumer({ topics: [typed('a')], autoOffsetReset: 'earliest' })
   await consumer.subscribe([typed('b')])
-  expect((await consumer[Symbol.asyncIterator]().next()).value).toMatchObject({ topic: 'b', value: expect.any(Number) })
+  expect((await consumer[Symbol.asyncIterator]().next()).value).toMatchObject({
+    topic: 'b',
+    value: expect.any(Number) as unknown,
+  })
   expect(() => consumer.assign([])).toThrow('either `subscribe` or `assign`')
 })

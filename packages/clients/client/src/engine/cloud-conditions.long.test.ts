@@ -276,7 +276,11 @@ describe('a consumer outlasts an outage beyond callTimeoutMs', () => {
   async function expectRecord(kafka: Kafka, options: ConsumerOptions): Promise<void> {
     const consumer = kafka.consumer({ ...options, topics: ['orders'], autoOffsetReset: 'earliest' })
     const handler = vi.fn(() => consumer.stop())
-    await consumer.run(handler).finally(() => kafka.close())
+    try {
+      await consumer.run(handler)
+    } finally {
+      await kafka.close()
+    }
     expect(handler).toHaveBeenCalledOnce()
   }
 

@@ -17,7 +17,7 @@ it('yields to an explicit partition, and can defer to the default', async () => 
 })
 
 it.each<[string, () => unknown]>([
-  ['JSON', () => JSON.parse('{')],
+  ['JSON', () => JSON.parse('{') as unknown],
   ['must not be async', () => Promise.reject(new Error('too late'))],
   ['returned 8', () => 8],
   ['returned -1', () => -1],
