@@ -137,6 +137,15 @@ describe('Produce', () => {
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(0)
   })
 
+  it.each([1, ACKS_ALL])('does not count its own write against the timeout with acks=%i', async (acks) => {
+    const node = await started('orders')
+    const partition = partitionOf(node, 'orders')
+    const whenAcknowledged = partition.whenAcknowledged.bind(partition)
+    // The in-memory disk is instantaneous.
+    partition.whenAcknowledged = (...args) => void node.clock.schedule(10, () => whenAcknowledged(...args))
+    expect(codes(await produce(node, { orders: batch(['a']) }, 13, { acks, timeoutMs: 0 }))).toEqual([ErrorCode.NONE])
+  })
+
   it('returns REQUEST_TIMED_OUT, but keeps the records, which can be read later', async () => {
     const node = await started('orders')
     const partition = partitionOf(node, 'orders')

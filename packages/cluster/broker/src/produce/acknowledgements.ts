@@ -1,7 +1,13 @@
 /** The appended partitions of a Produce request that wait for their acknowledgement. */
 import type { Clock, Timer } from '@ottla/base'
 import { ErrorCode, type ProduceResponsePartitionProduceResponse } from '@ottla/protocol'
-import { ACKS_NONE, type Partition } from '../replication/partition.ts'
+import { ACKS_ALL, ACKS_NONE, type Partition } from '../replication/partition.ts'
+
+/**
+ * Kafka applies a request's timeout only to the wait for followers, so clients that need none may send 0. Timing out
+ * the leader's own write would make them resend stored records.
+ */
+const MIN_LOCAL_TIMEOUT_MS = 30_000
 
 interface PendingAppend {
   readonly partition: Partition
@@ -54,7 +60,9 @@ export class Acknowledgements {
         appended.partition.whenAcknowledged(appended.lastOffset, acks, (errorCode) => settle(appended, errorCode))
       }
       if (remaining === 0) return
-      timer = clock.schedule(Math.max(timeoutMs, 0), () => {
+      const awaitsFollowers =
+        acks === ACKS_ALL && this.#pending.some(({ partition }) => partition.registration.replicas.length > 1)
+      timer = clock.schedule(Math.max(timeoutMs, awaitsFollowers ? 0 : MIN_LOCAL_TIMEOUT_MS), () => {
         for (const appended of this.#pending) settle(appended, ErrorCode.REQUEST_TIMED_OUT)
       })
     })
