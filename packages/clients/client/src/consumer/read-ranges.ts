@@ -59,6 +59,8 @@ export async function readRanges(
   const guard: SameLogGuard = new SameLogGuard(kafka.engine, () => consumer.stop())
   await using consumer = kafka.consumer({
     ...options,
+    // Otherwise the paused partitions could fill the buffer, and the ones that they wait for would never be fetched.
+    ...(flowControl && { fetchesWhenFull: true }),
     isTraced: false,
     autoOffsetReset: 'earliest',
     onPositionReset: (reset) => {
@@ -130,7 +132,9 @@ function applyFlowControl(
   if (flowControl === undefined) return
   const all = [...unfinished.values()].filter((range) => consumer.isAssigned(range))
   const paused = new Set(flowControl.partitionsToPause(all))
-  consumer.pause([...paused])
+  // A long poll for the finished partitions would delay each one that is resumed.
+  const finished = consumer.assignment.filter(({ topic, partition }) => !unfinished.has(`${topic}/${partition}`))
+  consumer.pause([...paused, ...finished])
   consumer.resume(all.filter((range) => !paused.has(range)))
 }
 

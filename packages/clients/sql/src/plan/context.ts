@@ -23,7 +23,7 @@ export interface Context {
   readonly firstVersionTime?: ((at: number) => number | Promise<number>) | undefined
   readonly onAggregate?: ((call: Expression) => void) | undefined
   readonly dialect: number
-  /** See moved-keys.ts. A transient query merges its partitions by timestamp instead. */
+  /** See moved-keys.ts. A transient query uses `SupersededRecords` instead. */
   readonly tracksMovedKeys: boolean
   /** Set if state with the key of the only source can stay in that source's partitions. */
   readonly sourcePartitioner?: KeyPartitioner | undefined

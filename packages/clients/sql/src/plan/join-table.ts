@@ -4,8 +4,9 @@ import { type KStream, type KTable, keyValueStore, type Processor } from '@ottla
 import { SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import type { Context } from './context.ts'
-import { isNewer, originOf, type Substitution, type Update, withoutSuperseded } from './moved-keys.ts'
+import { originOf, type Update, withoutSuperseded } from './moved-keys.ts'
 import type { Row } from './row.ts'
+import { type Change, versionsByJoinKey, versionsByPrimaryKey } from './table-versions.ts'
 
 type KeyOf = (row: Row) => string
 
@@ -25,17 +26,19 @@ function storeOptions(
   }
 }
 
-/** The table that a stream joins. `isSecondaryKey` is true if its rows have a primary key other than the join key. */
+/** The table that a stream joins. Unless the source `isTable`, the join key serves as its primary key. */
 export function lookupTable(
   rows: KStream<string, Row>,
   keyOf: KeyOf,
   name: string,
-  isSecondaryKey: boolean,
+  { isTable, isOnKey }: { readonly isTable: boolean; readonly isOnKey: boolean },
   context: Context,
 ): KTable<string, Row> {
-  const { firstVersionTime, dialect, tracksMovedKeys, onProblem } = context
+  const { firstVersionTime, dialect, onProblem } = context
   const isVersioned = firstVersionTime !== undefined
-  if (!isSecondaryKey) return newestRows(rows, keyOf, name, context, isVersioned)
+  // In a transient query, `SupersededRecords` covers neither old versions nor undeclared topics.
+  const tracksMovedKeys = isVersioned || (context.isBatch === true && !isTable) ? dialect >= 5 : context.tracksMovedKeys
+  if (isOnKey || !isTable) return newestRows(rows, keyOf, name, { ...context, tracksMovedKeys }, isVersioned)
   if (!tracksMovedKeys) {
     const changes = changesByJoinKey(rows, keyOf, name)
     return isVersioned && dialect >= 3 ? indexedRows(changes, name) : currentRows(changes, name, isVersioned)
@@ -43,23 +46,13 @@ export function lookupTable(
   const byId = rows
     .selectKey((_key, row) => row.id ?? `→${row.partition}`, { name: `${name}-id` })
     .repartition({ name: `${name}-id`, key: string() })
-  if (isVersioned) return indexedRows(versionsByJoinKey(byId, keyOf, name), name)
+  if (isVersioned) return indexedRows(versionsByJoinKey(byId, keyOf, name, onProblem), name)
   const describe = (row: Row): Update => (row.id === null ? { origin: null, isDeletion: false } : updateOf(row))
   return currentRows(changesByJoinKey(withoutSuperseded(byId, describe, name, onProblem), keyOf, name), name)
 }
 
 function updateOf(row: Row): Update {
   return { origin: originOf(row), isDeletion: row.value === null }
-}
-
-/** A superseded update still belongs in the history, but must not change the current row. */
-const asOlderVersion: Substitution<Row> = (row, deletedAt) => {
-  // The time of a tombstone cannot be compared with a timestamp column.
-  if (row.value === null) return row.recordTime === undefined ? [{ value: row }] : []
-  // Storing the row revokes the newer deletion, which therefore has to be repeated.
-  return deletedAt === null
-    ? [{ value: row }]
-    : [{ value: row }, { value: { ...row, value: null }, timestamp: deletedAt }]
 }
 
 /** A tombstone has no columns, so it deletes a row only if the join is on the key. */
@@ -77,13 +70,11 @@ export function newestRows(
       .map((_key, row): [string, Row] => [keyOf(row), orTombstone(row)], { name: `${name}-key` })
       .toTable(options)
   const byKey = rows.selectKey((_key, row) => keyOf(row), { name: `${name}-key` }).repartition({ name: options.name })
-  return withoutSuperseded(byKey, updateOf, name, onProblem, isVersioned ? asOlderVersion : undefined)
-    .mapValues(orTombstone, { name: `${name}-row` })
-    .toTable(options)
+  const updates = isVersioned
+    ? versionsByPrimaryKey(byKey, name, onProblem)
+    : withoutSuperseded(byKey, updateOf, name, onProblem)
+  return updates.mapValues(orTombstone, { name: `${name}-row` }).toTable(options)
 }
-
-/** A row added to those with a given join key, or null if it was removed. */
-type Change = readonly [id: string, row: Row | null]
 
 /** The changes of a table by join key. A row matches until a record with its primary key replaces or deletes it. */
 function changesByJoinKey(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KStream<string, Change> {
@@ -107,58 +98,6 @@ function changesByJoinKey(rows: KStream<string, Row>, keyOf: KeyOf, name: string
     key: string(),
     value: typedJson as Serde<Change>,
   })
-}
-
-/** The updates of a primary key in one partition: their time range, and the join key of the last one. */
-interface PartitionHistory {
-  readonly partition: number
-  readonly firstTime: number
-  readonly lastTime: number
-  readonly key: string | null
-}
-
-/**
- * Like `changesByJoinKey`, but for a history, which needs the older updates of a moved key too. Each partition
- * contributes a row of its own, which ends when another partition takes over.
- */
-function versionsByJoinKey(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KStream<string, Change> {
-  const store = keyValueStore(`${name}-keys`, { key: string(), value: typedJson as Serde<PartitionHistory[]> })
-  const changes: Processor<string, Row, string, Change> = (context) => {
-    const histories = context.getStateStore(store)
-    return ({ value: row }) => {
-      const { id, partition, time } = row
-      const key = row.value === null ? null : keyOf(row)
-      const end = (history: PartitionHistory, timestamp: number): void => {
-        if (history.key !== null)
-          context.forward({ key: history.key, value: [`${history.partition}/${id}`, null], timestamp })
-      }
-      if (key !== null) context.forward({ key, value: [`${partition}/${id}`, row] })
-      if (id === null) return
-      const all = histories.get(id) ?? []
-      const before = all.find((history) => history.partition === partition)
-      const others = all.filter((history) => history !== before)
-      const after = { partition, firstTime: before?.firstTime ?? time, lastTime: time, key }
-      if (before !== undefined && before.key !== key) end(before, time)
-      for (const other of others) {
-        const supersededAt = takeoverTime(after, other)
-        if (supersededAt !== null) end(after, supersededAt)
-        else if (before === undefined || takeoverTime(other, before) === null) end(other, time)
-      }
-      histories.put(id, [...others, after])
-    }
-  }
-  return rows.process(changes, {
-    name: `${name}-changes`,
-    stores: [store],
-    key: string(),
-    value: typedJson as Serde<Change>,
-  })
-}
-
-/** The earliest known update of `successor` that follows all of `history`, or null. */
-function takeoverTime(history: PartitionHistory, successor: PartitionHistory): number | null {
-  const follows = (time: number): boolean => isNewer([time, successor.partition], [history.lastTime, history.partition])
-  return [successor.firstTime, successor.lastTime].find(follows) ?? null
 }
 
 /** For a temporal join on a column other than the primary key. */

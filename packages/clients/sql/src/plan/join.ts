@@ -94,7 +94,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
   if (source.kind === 'stream' && isTyped(source))
     refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
   if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
-  const table = lookupTable(read(at), rightKey, name, source.kind === 'table' && !isOnKey, context)
+  const table = lookupTable(read(at), rightKey, name, { isTable: source.kind === 'table', isOnKey }, context)
   const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, at, context))
   return { relation: { stream }, keys: [key] }
 }

@@ -29,16 +29,12 @@ export interface Update {
   readonly isDeletion: boolean
 }
 
-/** Returns the records to emit in place of a superseded update. `deletedAt` is null if the key has a row. */
-export type Substitution<V> = (value: V, deletedAt: number | null) => readonly { value: V; timestamp?: number }[]
-
 /** Removes the updates that another partition has superseded. `updates` must be partitioned by primary key. */
 export function withoutSuperseded<V>(
   updates: KStream<string, V>,
   describe: (value: V) => Update,
   name: string,
   onProblem: ProblemListener,
-  substitute: Substitution<V> = () => [],
 ): KStream<string, V> {
   const store = keyValueStore(`${name}-owners`, { key: string(), value: typedJson })
   const filter: Processor<string, V, string, V> = (context) => {
@@ -47,7 +43,6 @@ export function withoutSuperseded<V>(
       const { origin, isDeletion } = describe(value)
       if (key === null || origin === null || owners.accept(key, origin, isDeletion))
         return context.forward({ key, value })
-      for (const record of substitute(value, owners.deletedAt(key))) context.forward({ key, ...record })
       onProblem("a table's key occurs in several partitions, so the one with its newest timestamp applies")
     }
   }
@@ -76,12 +71,6 @@ export class KeyOwners {
     if (newest[1] !== origin[1]) return false
     this.#store.put(`k${key}`, [newest, isDeletion ? this.#enqueueDeletion(key) : null] satisfies Owner)
     return true
-  }
-
-  /** For a known key: the time of its deletion, or null if it has a row. */
-  deletedAt(key: string): number | null {
-    const [[time], deletion] = this.#ownerOf(key)!
-    return deletion === null ? null : time
   }
 
   #ownerOf(key: string): Owner | null {

@@ -34,6 +34,7 @@ import { PartitionTimes } from './partition-times.ts'
 import { RecordSteps, TooManyRows } from './record-steps.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
+import { SupersededRecords } from './superseded-records.ts'
 import { tablesFirst } from './tables-first.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerger } from './timestamp-merger.ts'
@@ -106,6 +107,8 @@ export class Query {
   /** The keys, values and headers of the records in progress. */
   #inputBytes = 0
   #merger: TimestampMerger | null = null
+  /** By source index, for the tables of which only the current rows count. */
+  readonly #superseded = new Map<number, SupersededRecords>()
   #checkedCatalog: Catalog | undefined
   #signal: AbortSignal | null = null
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
@@ -142,6 +145,7 @@ export class Query {
     // As in ksqlDB, the limit of a push query counts its changes.
     const emitsChangelog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
     const query = new Query(plan, inputs, environment, { ends, isLog: emitsChangelog, onMemory, work })
+    if (!isTemporal || inputs.sources[0]!.kind === 'table') query.#trackMovedKeys()
     await query.#checkWriters(catalog)
     if (isTemporal) await reportUnstableHistories(inputs.sources, catalog, environment)
     return query
@@ -232,6 +236,13 @@ export class Query {
     })
   }
 
+  #trackMovedKeys(): void {
+    const { sources, bounds } = this.#inputs
+    for (const [at, source] of sources.entries())
+      if (source.kind === 'table')
+        this.#superseded.set(at, new SupersededRecords(source, bounds[at]!.ends.length, this.#environment.onProblem))
+  }
+
   /** Processes existing records, in timestamp order unless each result depends on a single one of them. */
   async #readHistory(
     ranges: readonly PartitionRange[],
@@ -240,7 +251,7 @@ export class Query {
     options: ReadOptions,
   ): Promise<void> {
     if (this.#isLimitReached) return
-    const { kafka, onProblem } = this.#environment
+    const { kafka } = this.#environment
     const process = (records: readonly ConsumerRecord[]) => this.#process(records, sourceIndexes, view, false)
     if (this.kind === 'stream' && this.table === null && sourceIndexes.every((at) => at === 0))
       return await readRanges(kafka, ranges, process, options)
@@ -250,13 +261,9 @@ export class Query {
       ...options,
       flowControl: merger,
       maxBatchRecords: merger.maxBatchRecords,
+      maxPartitionFetchBytes: merger.maxPartitionFetchBytes,
     })
     await process(merger.rest())
-    const { kind, name } = this.#inputs.sources[sourceIndexes[0]!]!
-    if (merger.hasOverflowed && kind === 'table')
-      onProblem(
-        `the partitions of ${name} are too large to merge by timestamp. If a key has changed partition, it may show an older row`,
-      )
   }
 
   /** Processes new records, and advances event time past idle partitions in between. */
@@ -344,9 +351,9 @@ export class Query {
   }
 
   #reportMemory(): void {
-    this.#onMemory?.(
-      this.#stateBytes + this.#inputBytes + this.#pendingBytes + this.#rows.bytes + (this.#merger?.bytes ?? 0),
-    )
+    let orderingBytes = this.#merger?.bytes ?? 0
+    for (const { bytes } of this.#superseded.values()) orderingBytes += bytes
+    this.#onMemory?.(this.#stateBytes + this.#inputBytes + this.#pendingBytes + this.#rows.bytes + orderingBytes)
   }
 
   /** Feeds records to the given sources that read their topic. Returns non-null once the limit is reached. */
@@ -388,7 +395,7 @@ export class Query {
     if (at === 0) this.#progress.records++
     return after(readRow(source, record, this.#inputs.reader, this.#environment.onProblem), (row) => {
       const partitionTime = this.#times?.observe(at, record, row !== null && hasEventTime(source, row) ? row.time : -1)
-      if (row === null) return undefined
+      if (row === null || this.#superseded.get(at)?.accept(record) === false) return undefined
       return recover(
         () => this.#topology.process(at, row, this.#dropsLateRecords ? partitionTime : -1),
         (error) => {

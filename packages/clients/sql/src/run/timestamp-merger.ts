@@ -1,5 +1,5 @@
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
-import type { PartitionRange } from '@ottla/client/internal'
+import { type PartitionRange, RECORD_OVERHEAD_BYTES, sizeOfRecords } from '@ottla/client/internal'
 
 /** Beyond these limits, only the partitions that the merge is waiting for are read. */
 const PAUSE_RECORDS = 100_000
@@ -8,12 +8,23 @@ const PAUSE_BYTES = 16 * 1024 * 1024
 const MAX_RECORDS = 200_000
 const MAX_BYTES = 64 * 1024 * 1024
 
-const bytesOf = ({ key, value }: ConsumerRecord): number => (key?.length ?? 0) + (value?.length ?? 0)
+const MIN_FETCH_BYTES = 16 * 1024
+const MAX_FETCH_BYTES = 1024 * 1024
+
+/** Keys, values and headers are views of a fetched or decompressed buffer, and keep all of it in memory. */
+function retainedBytes(records: readonly ConsumerRecord[]): number {
+  const buffers = new Set<ArrayBufferLike | undefined>()
+  for (const { key, value, headers } of records)
+    buffers.add((value ?? key ?? Object.values(headers).flat().find(Boolean))?.buffer)
+  let bytes = 0
+  for (const buffer of buffers) bytes += buffer?.byteLength ?? 0
+  return Math.max(bytes, sizeOfRecords(records) - records.length * RECORD_OVERHEAD_BYTES)
+}
 
 interface Queue {
   readonly to: number
-  records: readonly ConsumerRecord[]
-  /** The index of the next record. */
+  readonly batches: { readonly records: readonly ConsumerRecord[]; readonly bytes: number }[]
+  /** The index of the next record in the first batch. */
   nextIndex: number
   isFullyFetched: boolean
 }
@@ -25,17 +36,15 @@ interface Queue {
 export class TimestampMerger {
   readonly #queues: ReadonlyMap<string, Queue>
   #bufferedCount = 0
-  /** The size of the buffered keys and values. */
+  /** The memory that the buffered batches retain. */
   bytes = 0
-  /** True once a record was emitted before all partitions could be compared. */
-  hasOverflowed = false
 
   constructor(ranges: readonly PartitionRange[]) {
     const nonEmpty = ranges.filter(({ from, to }) => to !== null && from < to)
     this.#queues = new Map(
       nonEmpty.map(
         ({ topic, partition, to }) =>
-          [`${topic}/${partition}`, { to: to!, records: [], nextIndex: 0, isFullyFetched: false }] as const,
+          [`${topic}/${partition}`, { to: to!, batches: [], nextIndex: 0, isFullyFetched: false }] as const,
       ),
     )
   }
@@ -44,14 +53,13 @@ export class TimestampMerger {
   add(records: readonly ConsumerRecord[]): ConsumerRecord[] {
     const last = records.at(-1)!
     const queue = this.#queueOf(last)
-    queue.records = queue.records.slice(queue.nextIndex).concat(records)
-    queue.nextIndex = 0
+    const bytes = retainedBytes(records)
+    queue.batches.push({ records, bytes })
     queue.isFullyFetched = last.offset >= queue.to - 1
     this.#bufferedCount += records.length
-    for (const record of records) this.bytes += bytesOf(record)
+    this.bytes += bytes
     const ready: ConsumerRecord[] = []
     while (this.#isOverfull || this.#allPartitionsReady()) {
-      if (this.#isOverfull && !this.#allPartitionsReady()) this.hasOverflowed = true
       const next = this.#takeOldest()
       if (next === null) break
       ready.push(next)
@@ -64,13 +72,18 @@ export class TimestampMerger {
     return Math.ceil((MAX_RECORDS - PAUSE_RECORDS) / (this.#queues.size + 1))
   }
 
+  /** Likewise for fetches, because a paused partition keeps what it has fetched. */
+  get maxPartitionFetchBytes(): number {
+    return Math.max(MIN_FETCH_BYTES, Math.min(MAX_FETCH_BYTES, Math.floor(PAUSE_BYTES / this.#queues.size)))
+  }
+
   /** For `ReadOptions.flowControl`. */
   partitionsToPause(unfinished: readonly TopicPartition[]): TopicPartition[] {
     // A range that ends in a transaction marker has no last record.
     for (const queue of this.#queues.values()) queue.isFullyFetched = true
     for (const partition of unfinished) this.#queueOf(partition).isFullyFetched = false
     if ((this.#bufferedCount < PAUSE_RECORDS && this.bytes < PAUSE_BYTES) || this.#allPartitionsReady()) return []
-    return unfinished.filter((partition) => this.#queueOf(partition).records.length > 0)
+    return unfinished.filter((partition) => this.#queueOf(partition).batches.length > 0)
   }
 
   /** Drains the buffer. */
@@ -89,24 +102,27 @@ export class TimestampMerger {
   }
 
   #allPartitionsReady(): boolean {
-    for (const { isFullyFetched, nextIndex, records } of this.#queues.values())
-      if (!isFullyFetched && nextIndex === records.length) return false
+    for (const { isFullyFetched, batches } of this.#queues.values())
+      if (!isFullyFetched && batches.length === 0) return false
     return true
   }
 
   #takeOldest(): ConsumerRecord | null {
     let oldest: Queue | null = null
+    let oldestTime = Infinity
     for (const queue of this.#queues.values()) {
-      const time = queue.records[queue.nextIndex]?.timestamp
-      if (time !== undefined && (oldest === null || time < oldest.records[oldest.nextIndex]!.timestamp)) oldest = queue
+      const time = queue.batches[0]?.records[queue.nextIndex]!.timestamp ?? Infinity
+      if (time >= oldestTime) continue
+      oldest = queue
+      oldestTime = time
     }
     if (oldest === null) return null
     this.#bufferedCount--
-    const record = oldest.records[oldest.nextIndex++]!
-    this.bytes -= bytesOf(record)
-    // Otherwise every partition would retain its last decompressed batch until the query ends.
-    if (oldest.nextIndex === oldest.records.length) {
-      oldest.records = []
+    const { records, bytes } = oldest.batches[0]!
+    const record = records[oldest.nextIndex++]!
+    if (oldest.nextIndex === records.length) {
+      this.bytes -= bytes
+      oldest.batches.shift()
       oldest.nextIndex = 0
     }
     return record
