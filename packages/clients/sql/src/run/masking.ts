@@ -82,7 +82,8 @@ async function masksFor({ kafka: { engine }, registry }: Environment): Promise<M
   }
 }
 
-async function checkUnmask(topics: readonly string[], { kafka }: Environment): Promise<void> {
+/** Rejects with SqlError unless the user may unmask all of these topics. */
+export async function checkUnmask(topics: readonly string[], { kafka }: Environment): Promise<void> {
   for (const topic of new Set(topics)) {
     const refusal = await unmaskRefusal(kafka.engine, topic)
     if (refusal !== null) throw new SqlError(`you may not see tagged fields: ${refusal}`)

@@ -3,6 +3,7 @@ import {
   type Catalog,
   type Change,
   type Command,
+  checkUnmask,
   commandOf,
   deleteTopic,
   type PersistentQuery,
@@ -83,6 +84,7 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   const shadows = added === undefined || caller.id === '' ? [] : (await shadowedTopics(server.options.kafka))(added)
   const rights = await Rights.of(caller.kafka, [...topics, ...shadows])
   for (const query of ended) authorizeTermination(query, rights, call)
+  if (command.type === 'resume') await authorizeResumption(ended, call)
   for (const query of started) rights.authorizeQuery(query)
   if (added !== undefined && !rights.maySee(added.topic)) rights.authorize('READ', added.topic)
   if (removed !== undefined) authorizeRemoval(removed, rights, call)
@@ -113,6 +115,13 @@ function authorizeTermination(query: PersistentQuery, rights: Rights, { caller, 
     throw new ServerError(FORBIDDEN, 'this would affect a query that you may not see. `show queries` lists the others')
   rights.authorizeQuery(query)
   if (!isAuthor) requireTopicOwner(query.id, query.sink.topic, rights)
+}
+
+/** A query runs with its author's permission to unmask, which must not let others restart the copying. */
+async function authorizeResumption(queries: readonly PersistentQuery[], { environment }: Call): Promise<void> {
+  const unmasking = queries.filter(({ isPaused, unmask }) => isPaused === true && unmask)
+  const topics = unmasking.flatMap(({ sources }) => sources.map(({ topic }) => topic))
+  await checkUnmask(topics, environment)
 }
 
 function authorizeRemoval({ name, topic }: Source, rights: Rights, { caller, server }: Call): void {
