@@ -110,3 +110,9 @@ it.each([
   const { extensions } = await (sasl as OauthBearerOptions).token()
   expect(extensions).toEqual({ logicalCluster: 'lkc', identityPoolId: 'pool' })
 })
+
+it('rejects an inline key whose PEM headers could hide an expensive key derivation', async () => {
+  const key = '-----BEGIN PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nAAAA\n-----END PRIVATE KEY-----\n'
+  const properties = { 'security.protocol': 'SSL', 'ssl.certificate.location': store('node.pem'), 'ssl.key.pem': key }
+  await expect(convert(properties)).rejects.toThrow('openssl pkcs8')
+})

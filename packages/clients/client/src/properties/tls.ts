@@ -48,7 +48,7 @@ async function clientIdentity(properties: PropertyReader): Promise<TlsOptions> {
   const passphrase = properties.take('ssl.key.password') ?? storePassword
   const store = storePath === undefined ? undefined : await readStore('ssl.keystore.location', storePath)
   const keyFile = keyPath === undefined ? undefined : await readStore('ssl.key.location', keyPath)
-  const key = properties.take('ssl.keystore.key') ?? keyFile?.toString('latin1')
+  const key = inlineKey(properties) ?? keyFile?.toString('latin1')
   const cert = properties.take('ssl.keystore.certificate.chain') ?? store?.toString('latin1')
   if (store !== undefined && key === undefined) {
     const identity = parseKeyStore(store, storePassword, passphrase)
@@ -58,6 +58,17 @@ async function clientIdentity(properties: PropertyReader): Promise<TlsOptions> {
   if (cert === undefined && key === undefined) return {}
   if (cert === undefined || key === undefined) throw invalid('a client certificate and its key must be set together')
   return { cert: restoreLineBreaks(cert), key: restoreLineBreaks(key), ...(passphrase !== undefined && { passphrase }) }
+}
+
+/** A remote user can supply this value, so OpenSSL sees only blocks whose decryption cost can be checked. */
+function inlineKey(properties: PropertyReader): string | undefined {
+  const text = properties.take('ssl.keystore.key')
+  if (text === undefined) return undefined
+  const key = pemBlocks(text, /PRIVATE KEY$/)
+  if (/^[A-Za-z\d\s+/=-]+$/.test(key)) return key
+  throw invalid(
+    'ssl.keystore.key must be a PEM private key without legacy headers: convert it with `openssl pkcs8 -topk8`',
+  )
 }
 
 function protocolVersions(properties: PropertyReader): TlsOptions {

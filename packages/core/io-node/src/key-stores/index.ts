@@ -1,5 +1,6 @@
 /** Reads key stores and trust stores in PEM, JKS and PKCS12 format. The content determines the format, as in Java. */
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { MAX_ITERATIONS, pemIterations, pkcs12Iterations } from './derivation-cost.ts'
 import { isJks, readJks } from './jks.ts'
 import { pemBlocks } from './pem.ts'
 import { pkcs12Certificates } from './pkcs12-certificates.ts'
@@ -36,8 +37,13 @@ export function parseTrustStore(bytes: Buffer, password: string | undefined): st
   return pemBlocks(bytes.toString('latin1'), /CERTIFICATE/) || null
 }
 
-/** OpenSSL's reason for rejecting the key material, or null if it is usable. */
+/** The reason for rejecting the key material, or null if it is usable. */
 export function keyMaterialProblem(options: SecureContextOptions): string | null {
+  const { key, pfx } = options
+  const iterations =
+    (typeof key === 'string' ? pemIterations(key) : 0) + (Buffer.isBuffer(pfx) ? pkcs12Iterations(pfx) : 0)
+  if (iterations > MAX_ITERATIONS)
+    return `the key is malformed, or needs more than ${MAX_ITERATIONS} iterations to decrypt`
   try {
     createSecureContext(options)
     return null

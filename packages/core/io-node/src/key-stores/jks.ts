@@ -22,6 +22,15 @@ export function isJks(bytes: Buffer): boolean {
  * without a password. `keyPassword` is for the private key.
  */
 export function readJks(bytes: Buffer, password: string | null, keyPassword: string): JksContents | null {
+  try {
+    return parseJks(bytes, password, keyPassword)
+  } catch (error) {
+    if (error instanceof RangeError) return null
+    throw error
+  }
+}
+
+function parseJks(bytes: Buffer, password: string | null, keyPassword: string): JksContents | null {
   const body = bytes.subarray(0, -SHA1_BYTES)
   if (password !== null) {
     const expected = sha1(utf16(password), Buffer.from('Mighty Aphrodite'), body)
@@ -34,6 +43,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
   }
   const take = (length: number): Buffer => {
     at += length
+    if (at > body.length) throw new RangeError('the key store is truncated')
     return body.subarray(at - length, at)
   }
   const readString = (): string => take(take(2).readUInt16BE(0)).toString()

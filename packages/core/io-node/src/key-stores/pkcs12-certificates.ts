@@ -4,6 +4,7 @@
  */
 import { createDecipheriv, pbkdf2Sync } from 'node:crypto'
 import { type DerValue, derContent, derValues } from './der-values.ts'
+import { MAX_ITERATIONS, pkcs12Iterations } from './derivation-cost.ts'
 import { pem } from './jks.ts'
 
 /** Object identifiers, as their bytes in hex. */
@@ -22,6 +23,7 @@ const HASHES: ReadonlyMap<string, string> = new Map([
 
 /** Returns the certificates as PEM, or null if the password is wrong or the encryption predates Java 12. */
 export function pkcs12Certificates(bytes: Buffer, password: string): string | null {
+  if (pkcs12Iterations(bytes) > MAX_ITERATIONS) return null
   try {
     const safes = derValues(derContent(bytes, 0, 1, 1, 0, 0))
     return safes.map((safe) => certificatesOf(safe, password)).join('')
