@@ -11,6 +11,7 @@ export async function readSettings(kafka: Kafka, report: Report): Promise<Cluste
     reading.catch((error: unknown) => {
       if (!(error instanceof KafkaError)) throw error
       if (error.code !== 'UNSUPPORTED_VERSION') report.problems.add(unreadable(subject, error))
+      else report.warn(`the backup has no ${subject}, because the cluster has no API to read them`)
       return []
     })
   return {

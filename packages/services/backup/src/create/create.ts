@@ -52,7 +52,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
   const { warn } = report
   for (const name of restoring) warn(`topic ${name} is being restored, and is not part of this run`)
   const settings = options.settings === false ? undefined : await readSettings(kafka, report)
-  const acls = options.acls === false ? [] : await readAcls(kafka)
+  const acls = options.acls === false ? [] : await readAcls(kafka, report)
   const hasOffsetsLog = await canReadOffsetsLog(kafka)
   const attempt = random.bytes(8).toString('hex')
   const prefix = `records/${zeroPad(number)}-${attempt}/`
@@ -156,11 +156,15 @@ async function removeOrphanedChunks(archive: Archive, run: Run): Promise<void> {
   await forEachConcurrently(unused, CONCURRENCY, (key) => archive.delete(key))
 }
 
-async function readAcls(kafka: Kafka): Promise<Run['acls']> {
+async function readAcls(kafka: Kafka, report: Report): Promise<Run['acls']> {
   try {
     return await kafka.admin().acls.list()
   } catch (error) {
-    if (hasCode(error, 'SECURITY_DISABLED') || hasCode(error, 'UNSUPPORTED_VERSION')) return []
+    if (hasCode(error, 'SECURITY_DISABLED')) return []
+    if (hasCode(error, 'UNSUPPORTED_VERSION')) {
+      report.warn('the backup has no ACLs, because the cluster has no API to read them')
+      return []
+    }
     if (!hasCode(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
     throw new BackupError('this user may not read the ACLs. Allow DESCRIBE on the cluster, or add --no-acls')
   }
