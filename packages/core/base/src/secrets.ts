@@ -2,7 +2,7 @@
 export const HIDDEN = '[hidden]'
 
 const SECRET_NAME =
-  /password|passphrase|secret|credential|token|authorization|jaas|private|user\.info|api.?key|keystore\.key/i
+  /password|passphrase|secret|credential|token|authorization|jaas|private|user\.info|api.?key|keystore\.key|key\.pem/i
 /** The user info and host of a URL. HTTP URLs accept any number of slashes before them. */
 const AUTHORITY = /(?<=:\/\/|https?:)(\/*)([^/]*)/gi
 /** A password may contain `;` and spaces, so it extends to the next `&` or the end of the line. */

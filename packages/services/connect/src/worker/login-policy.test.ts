@@ -1,5 +1,6 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { isSecretName } from '@ottla/base'
 import type { OauthBearerOptions } from '@ottla/client'
 import { NodeNetwork } from '@ottla/io-node'
 import { expect, it } from 'vitest'
@@ -62,4 +63,8 @@ it('a granted token endpoint is reachable for logins, but not for connector code
   const token = await allowlist.run(async () => ((await connectionOf(oauth(url))).sasl as OauthBearerOptions).token())
   expect(token.value).toBe('token')
   await expect(allowlist.run(() => fetch(url))).rejects.toThrow('may not reach')
+})
+
+it.each(['ssl.key.pem', 'ssl.keystore.key', 'sasl.oauthbearer.client.secret'])("a mirror's %s is a secret", (name) => {
+  expect(isSecretName(`source.cluster.${name}`)).toBe(true)
 })
