@@ -5,7 +5,7 @@ import { stderrLogger } from '@ottla/io-node'
 import { readConfigFile, redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
 import type { MskIamOptions } from './credentials/msk-iam.ts'
 import type { KafkaOptions } from './kafka.ts'
-import { invalid, PropertyReader } from './properties/reader.ts'
+import { invalid, overrideProperty, PropertyReader } from './properties/reader.ts'
 import { registryOptionsOf } from './properties/registry.ts'
 import { type LoginContext, saslOf } from './properties/sasl.ts'
 import { tlsOf } from './properties/tls.ts'
@@ -45,10 +45,17 @@ export async function readClientProperties(path: string, options: ClientProperti
   const text = await readConfigFile(path).catch((error: { code?: string }) => {
     throw invalid(`${path} cannot be read: ${error.code}`)
   })
-  const written = new Map([...parseProperties(text), ...Object.entries(overrides)])
+  const written = parseProperties(text)
+  for (const [name, value] of Object.entries(overrides)) overrideProperty(written, name, value)
   let resolved = written
   try {
     resolved = await resolveOwnReferences(written)
+    // A warning is not enough here: by default, consumers return the records of aborted transactions.
+    if (resolved.get('isolation.level')?.trim().toLowerCase() === 'read_committed') {
+      throw invalid(
+        "isolation.level cannot be applied: set `isolationLevel` on each consumer, and remove the property or override it with ''",
+      )
+    }
     const client = await kafkaOptionsOf(resolved, { loginPolicy: 'trusted', mskSigner, onWarning })
     return { ...client, registry: await registryOptionsOf(resolved, client.sasl) }
   } catch (error) {

@@ -90,6 +90,7 @@ export {
 export { findTruncation } from './engine/truncation.ts'
 export { brokerError, isUnavailableApi, toKafkaError } from './errors.ts'
 export { type NodeWorldOptions, nodeWorld } from './node-world.ts'
+export { overrideProperty } from './properties/reader.ts'
 export { REGISTRY_PROPERTY, registryOptionsOf } from './properties/registry.ts'
 export type { LoginContext, PrivilegedLogin } from './properties/sasl.ts'
 export { registryConnection } from './registry.ts'

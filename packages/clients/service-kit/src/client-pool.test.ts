@@ -1,7 +1,9 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { bearer, SECURED, SECURED_WITH_OAUTH, startCluster } from '@ottla/host/test-support'
 import { SimClock } from '@ottla/io-sim'
 import { expect, it, onTestFinished } from 'vitest'
-import { ClientPool } from './client-pool.ts'
+import { ClientPool, registryForCallers } from './client-pool.ts'
 
 it('shares a client among the requests of a user, and closes an unused one when the pool is full', async () => {
   const { serviceOptions, kafka } = await startCluster({ config: SECURED })
@@ -60,4 +62,27 @@ it('a principal at its limit cannot evict the idle logins of others', async () =
   for (const caller of idle) caller.release()
   await expect(acquire('eve', 3)).rejects.toMatchObject({ status: 429 })
   expect(idle.map(({ endReason }) => endReason)).toEqual([null, null])
+})
+
+it.each([
+  [undefined, `Basic ${btoa('bob:secret')}`],
+  [true, 'Bearer service'],
+])("a caller has the service's registry login only if it is shared: %s", async (shareRegistryLogin, expected) => {
+  await using echo = createServer(({ headers }, response) => response.end(JSON.stringify(headers.authorization)))
+  await new Promise<void>((resolve) => echo.listen(0, '127.0.0.1', resolve))
+  const url = `http://127.0.0.1:${(echo.address() as AddressInfo).port}`
+  const { serviceOptions, kafka } = await startCluster({ config: SECURED })
+  const registry = { url, authentication: { token: 'service' } }
+  const pool = new ClientPool({ ...serviceOptions, clock: kafka.engine.world.clock, registry, shareRegistryLogin })
+  onTestFinished(() => pool.close())
+  const caller = await pool.acquire({ name: 'bob', password: 'secret' }, '')
+  expect(await caller!.registry!.call('DELETE', '/subjects/orders-value')).toBe(expected)
+})
+
+it("callers keep the registry's trust store, but not the service's client certificate", () => {
+  const url = 'https://registry'
+  expect(registryForCallers({ url, tls: { ca: 'a', cert: 'b', key: 'c', pfx: 'd' } })).toEqual({
+    url,
+    tls: { ca: 'a' },
+  })
 })

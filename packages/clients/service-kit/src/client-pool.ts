@@ -36,8 +36,10 @@ export interface ImpersonationOptions {
 interface ClientPoolOptions {
   /** A caller's credentials replace `sasl`. */
   readonly cluster: KafkaOptions
-  /** The schema registry. Unless it has credentials of its own, it receives those of the caller. */
+  /** The schema registry. Unless its URL has credentials, it receives those of the caller. */
   readonly registry?: string | RegistryOptions | undefined
+  /** Lends the registry's `authentication` and client certificate to authenticated callers. Default: false. */
+  readonly shareRegistryLogin?: boolean | undefined
   readonly clock: Clock
   readonly revalidationIntervalMs?: number | undefined
   readonly maxClients?: number
@@ -81,7 +83,9 @@ export class ClientPool {
 
   /** Returns a client outside the pool. With null, it has the service's own credentials. */
   connect(credentials: Credentials | null): Kafka {
-    const { cluster, registry } = this.#options
+    const { cluster, registry: own, shareRegistryLogin = false } = this.#options
+    const usesOwnLogin = credentials === null || shareRegistryLogin
+    const registry = typeof own === 'object' && !usesOwnLogin ? registryForCallers(own) : own
     return new Kafka({
       ...cluster,
       callTimeoutMs: 15_000,
@@ -200,6 +204,13 @@ function saslOptions(own: SaslOptions, credentials: Credentials): SaslOptions {
   if ('bearer' in credentials) return { mechanism: 'oauthbearer', token: () => ({ value: credentials.bearer }) }
   const mechanism = 'password' in own ? own.mechanism : 'plain'
   return { mechanism, username: credentials.name, password: credentials.password }
+}
+
+/** Removes the service's identity, with which any caller could register schemas and delete subjects. */
+export function registryForCallers({ authentication: _, ...registry }: RegistryOptions): RegistryOptions {
+  if (registry.tls === undefined) return registry
+  const { cert: _cert, key: _key, pfx: _pfx, ...tls } = registry.tls
+  return { ...registry, tls }
 }
 
 export function registryOptions(registry: string | RegistryOptions, credentials: Credentials | null): RegistryOptions {

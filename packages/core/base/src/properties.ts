@@ -9,7 +9,8 @@ class PropertiesError extends Error {
  */
 export function parseProperties(text: string): Map<string, string> {
   const properties = new Map<string, string>()
-  for (const line of logicalLines(text)) {
+  // Windows editors write a byte order mark, which Java would take for part of the first key.
+  for (const line of logicalLines(text.replace(/^\uFEFF/, ''))) {
     const { key, value } = splitLine(line)
     properties.set(decodeEscapes(key, line), decodeEscapes(value, line))
   }

@@ -1,7 +1,7 @@
 /** Connection options and client setup shared by all commands that use a cluster. */
 
 import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
-import { anyBroker, isTokenOutage } from '@ottla/client/internal'
+import { anyBroker, isTokenOutage, overrideProperty } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { resolveOwnReferences } from '@ottla/io-node/config-providers'
 import { MetadataRequestType } from '@ottla/protocol'
@@ -9,7 +9,7 @@ import type { Command } from 'commander'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { DEFAULT_CLUSTER } from './default-cluster.ts'
-import { kafkaOptionsOf } from './properties.ts'
+import { kafkaOptionsOf, warnOnce } from './properties.ts'
 
 export interface ClusterOptions {
   readonly brokers?: string
@@ -43,6 +43,19 @@ export function serviceUrl(
 ): string | undefined {
   const isExplicit = config !== undefined || profile !== undefined || X.length > 0
   return (isExplicit ? fromProperties : undefined) ?? process.env[variable] ?? fromProperties
+}
+
+/** Warns if a command that only calls a service falls back to one that may belong to a different cluster. */
+export function warnIfServiceUnnamed(command: Command, urlOption: string, ...names: readonly string[]): Command {
+  return command.hook('preAction', async (_, running) => {
+    const options = running.opts<Partial<ClusterOptions>>()
+    const source = options.profile === undefined ? options.config : `profile ${options.profile}`
+    const usesBrokers = running.options.some(({ long }) => long === '--brokers')
+    if (source === undefined || usesBrokers || running.getOptionValue(urlOption) !== undefined) return
+    const properties = await unresolvedPropertiesOf(options)
+    if (names.some((name) => properties.has(name))) return
+    warnOnce(`${source} has no ${names[0]!}, so the default of --${urlOption} applies`)
+  })
 }
 
 /** Runs `work` with a client and closes it. */
@@ -116,13 +129,14 @@ export async function unresolvedPropertiesOf({
   const properties = new Map(
     profile === undefined && hasExplicitCluster ? [] : Object.entries(await profileProperties(profile)),
   )
-  if (fromEnvironment !== undefined && profile === undefined) properties.set('bootstrap.servers', fromEnvironment)
+  if (fromEnvironment !== undefined && profile === undefined)
+    overrideProperty(properties, 'bootstrap.servers', fromEnvironment)
   if (config !== undefined) {
     const { readProperties } = await import('../node/config-file.ts')
-    for (const [key, value] of await readProperties(config)) properties.set(key, value)
+    for (const [key, value] of await readProperties(config)) overrideProperty(properties, key, value)
   }
-  for (const [key, value] of parseKeyValues('-X', X)) properties.set(key, value)
-  if (brokers !== undefined) properties.set('bootstrap.servers', brokers)
+  for (const [key, value] of parseKeyValues('-X', X)) overrideProperty(properties, key, value)
+  if (brokers !== undefined) overrideProperty(properties, 'bootstrap.servers', brokers)
   return properties
 }
 

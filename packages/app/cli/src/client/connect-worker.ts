@@ -4,7 +4,7 @@ import { defaultConnect } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { exitCodeOfStatus } from '../exit-codes.ts'
-import { type ClusterOptions, propertiesOf, serviceUrl, withProperties } from './cluster.ts'
+import { type ClusterOptions, propertiesOf, serviceUrl, warnIfServiceUnnamed, withProperties } from './cluster.ts'
 import { CONSOLE_URLS } from './properties.ts'
 
 export interface WorkerOptions extends Omit<ClusterOptions, 'X'> {
@@ -12,6 +12,7 @@ export interface WorkerOptions extends Omit<ClusterOptions, 'X'> {
 }
 
 export function withWorker(command: Command): Command {
+  warnIfServiceUnnamed(command, 'url', CONSOLE_URLS.connect)
   return withProperties(command).option(
     '-u, --url <url>',
     'the HTTP interface of a worker (default: console.connect.url, $OTTLA_CONNECT, then http://127.0.0.1:8083)',

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { MirrorStatus } from '@ottla/client'
+import { type MirrorStatus, readClientProperties } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import type { Command } from 'commander'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
@@ -12,6 +12,7 @@ import { lazyCommands, loadCommand } from '../lazy-commands.ts'
 import { withSourceKafka } from '../mirror/common.ts'
 import { program } from '../program.ts'
 import { selectClusters } from './console-clusters.ts'
+import { namedRegistry } from './registry-address.ts'
 
 /** These contact no cluster, or take the options and files of Apache Kafka's tools. */
 const EXEMPT =
@@ -115,4 +116,74 @@ it("a mirror cannot use the broker's AWS identity with a file that the operator 
   const source = ['--from', '127.0.0.1:1', '--from-config', config, '--topics', '.*']
   const { err } = await run('mirror', 'create', 'dr', ...source, '-b', cluster.bootstrapServers)
   expect(err).toContain('ottla.mirror.trusted.files')
+})
+
+function setVariable(name: string, value: string): void {
+  vi.stubEnv(name, value)
+  onTestFinished(() => void vi.stubEnv(name, undefined))
+}
+
+it('registry credentials without a URL go to --registry, but not to $OTTLA_REGISTRY', async () => {
+  const { url, seen } = await startRecorder()
+  setVariable('OTTLA_REGISTRY', url)
+  writeConfig('basic.auth.user.info=a:b')
+  const { err } = await run('schema', 'ls', '--config', config)
+  await run('schema', 'ls', '--config', config, '--registry', url)
+  expect(seen).toEqual([undefined, `Basic ${btoa('a:b')}`])
+  expect(err).toContain('not applied without schema.registry.url')
+})
+
+it.each([
+  ['schema', 'OTTLA_REGISTRY', 'schema.registry.url'],
+  ['connect', 'OTTLA_CONNECT', 'console.connect.url'],
+])('`%s` warns if the selected properties do not name its service', async (command, variable, property) => {
+  setVariable(variable, (await startRecorder()).url)
+  writeConfig()
+  await output('profile', 'create', 'bare', '--config', config)
+  await output('profile', 'use')
+  expect((await run(command, 'ls', '--profile', 'bare')).err).toContain(`profile bare has no ${property}`)
+})
+
+it('reads a file with a byte order mark and CRLF', async () => {
+  writeFileSync(config, `\uFEFF# Kafka\r\nbootstrap.servers=\\\r\n  ${cluster.bootstrapServers}\r\n`)
+  expect(await output('topic', 'ls', '--config', config)).toContain('orders')
+  expect(await readClientProperties(config)).toMatchObject({ brokers: [cluster.bootstrapServers] })
+})
+
+it("an override also replaces librdkafka's name for the property", async () => {
+  writeConfig('metadata.broker.list=127.0.0.1:1')
+  expect(await output('topic', 'ls', '--config', config, '-b', cluster.bootstrapServers)).toContain('orders')
+  const overrides = { 'bootstrap.servers': 'test:9092' }
+  expect(await readClientProperties(config, { overrides })).toMatchObject({ brokers: ['test:9092'] })
+})
+
+it('an application learns about the consumer properties that it must set itself', async () => {
+  const onWarning = vi.fn()
+  writeConfig('group.id=a', 'auto.offset.reset=earliest', 'enable.auto.commit=false', 'auto.register.schemas=false')
+  await readClientProperties(config, { onWarning })
+  expect(onWarning.mock.calls.join()).toContain(
+    'group.id, auto.offset.reset, enable.auto.commit, auto.register.schemas',
+  )
+  writeConfig('isolation.level=read_committed')
+  await expect(readClientProperties(config)).rejects.toThrow('isolationLevel')
+  await readClientProperties(config, { overrides: { 'isolation.level': '' }, onWarning })
+  expect(onWarning).toHaveBeenCalledOnce()
+})
+
+it("Kafka's console tools apply the producer and consumer properties of their file", async () => {
+  const common = ['--bootstrap-server', cluster.bootstrapServers, '--topic', 'orders', '--command-config', config]
+  await runWith('first\n', 'produce', 'orders', '-b', cluster.bootstrapServers)
+  writeConfig('group.id=filed', 'auto.offset.reset=earliest ', 'isolation.level=read_committed')
+  const { out, err } = await run('kafka', 'console-consumer', ...common, '--max-messages=1', '--timeout-ms=8000')
+  expect(out).toBe('first\n')
+  expect(err).not.toContain('not applied')
+  expect(await output('group', 'ls', '-b', cluster.bootstrapServers)).toContain('filed')
+  writeConfig('acks=7')
+  expect((await runWith('', 'kafka', 'console-producer', ...common)).err).toContain('acks 7')
+})
+
+it("credentials in the file's registry URL are separated from it, so connectors and callers do not get them", async () => {
+  writeConfig('schema.registry.url=https://a:b%2F@registry/api')
+  const authentication = { username: 'a', password: 'b/' }
+  expect(await namedRegistry({ config })).toMatchObject({ url: 'https://registry/api', authentication })
 })

@@ -16,14 +16,51 @@ export async function namedRegistry(options: Options): Promise<RegistryOptions |
   const properties = await resolveOwnReferences(written)
   const configured = registryUrlIn(properties)
   const url = options.registry ?? serviceUrl(options, configured, 'OTTLA_REGISTRY')
+  const hasSettings = [...properties.keys()].some((name) => REGISTRY_PROPERTY.test(name))
+  const intended = configured ?? options.registry
+  if (hasSettings && intended === undefined) {
+    warnOnce("the schema registry's properties are not applied without schema.registry.url or --registry")
+  }
   if (url === undefined) return undefined
   // Credentials that were written for one registry are never sent to another.
-  const isOtherRegistry = configured !== undefined && URL.parse(configured)?.origin !== URL.parse(url)?.origin
-  if (isOtherRegistry || ![...properties.keys()].some((name) => REGISTRY_PROPERTY.test(name))) return { url }
+  if (intended === undefined || URL.parse(intended)?.origin !== URL.parse(url)?.origin) return { url }
+  const isFromProperties = options.registry === undefined && url === configured
+  if (!hasSettings && !isFromProperties) return { url }
   const { sasl } = (await resolveCluster(options)).options
-  return await registryOptionsOf(new Map(properties).set('schema.registry.url', url), sasl).catch((error: Error) => {
-    throw new CliError(redactResolvedValues(error.message, written, properties), { exitCode: 2 })
-  })
+  try {
+    const registry = await registryOptionsOf(new Map(properties).set('schema.registry.url', url), sasl)
+    return registry !== undefined && isFromProperties ? withSeparateCredentials(registry) : registry
+  } catch (error) {
+    throw new CliError(redactResolvedValues((error as Error).message, written, properties), { exitCode: 2 })
+  }
+}
+
+/** Credentials that stay in a URL reach connector configs, and all callers of a service. */
+function withSeparateCredentials(registry: RegistryOptions): RegistryOptions {
+  const { username, password, origin, pathname } = new URL(registry.url)
+  if (username === '') return registry
+  const authentication = { username: decodeURIComponent(username), password: decodeURIComponent(password) }
+  return { authentication, ...registry, url: origin + pathname }
+}
+
+export const SHARE_REGISTRY_LOGIN = [
+  '--share-registry-login',
+  "all callers use the registry credentials in the client properties (default: each caller's own)",
+] as const
+
+/** Like `namedRegistry`, for a service that acts on behalf of its callers. */
+export async function serviceRegistry(
+  options: Options & { readonly shareRegistryLogin?: boolean },
+): Promise<RegistryOptions | undefined> {
+  const registry = await namedRegistry(options)
+  const hasLogin = (registry?.authentication ?? registry?.tls?.cert ?? registry?.tls?.pfx) !== undefined
+  const { sasl } = (await resolveCluster(options)).options
+  if (hasLogin && sasl !== undefined && options.shareRegistryLogin !== true) {
+    warnOnce(
+      'callers log in at the schema registry as themselves. --share-registry-login lends them the configured login',
+    )
+  }
+  return registry
 }
 
 export function registryUrlIn(properties: ReadonlyMap<string, string>): string | undefined {

@@ -3,7 +3,8 @@
 import { CliError } from '@ottla/host/process'
 import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Command } from 'commander'
-import { type ClusterOptions, withProperties } from './cluster.ts'
+import { type ClusterOptions, warnIfServiceUnnamed, withProperties } from './cluster.ts'
+import { CONSOLE_URLS } from './properties.ts'
 import { registryConnectionOf } from './registry-address.ts'
 
 export interface RegistryOption extends Omit<ClusterOptions, 'X'> {
@@ -11,6 +12,7 @@ export interface RegistryOption extends Omit<ClusterOptions, 'X'> {
 }
 
 export function withRegistry(command: Command): Command {
+  warnIfServiceUnnamed(command, 'registry', 'schema.registry.url', CONSOLE_URLS.registry)
   return withProperties(command).option(
     '-r, --registry <url>',
     'URL of the schema registry (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',

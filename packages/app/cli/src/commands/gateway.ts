@@ -5,7 +5,7 @@ import { GATEWAY_PORT } from '@ottla/host/addresses'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
-import { namedRegistry } from '../client/registry-address.ts'
+import { SHARE_REGISTRY_LOGIN, serviceRegistry } from '../client/registry-address.ts'
 import { collect } from '../input/collect.ts'
 import { port } from '../input/port.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
@@ -14,6 +14,7 @@ interface GatewayOptions extends ClusterOptions, ServicePortOptions {
   readonly port: number
   readonly host: string
   readonly registry?: string
+  readonly shareRegistryLogin?: boolean
   readonly advertisedUrl?: string
   readonly allowOrigin: readonly string[]
   readonly trustedProxies?: string
@@ -28,6 +29,7 @@ export function gateway(command: Command): void {
     .option('--port <port>', 'port of the gateway', port, GATEWAY_PORT)
     .option('--host <address>', 'the address of the gateway; other machines need a cluster with SASL', '127.0.0.1')
     .option('-r, --registry <url>', 'the schema registry (default: schema.registry.url, $OTTLA_REGISTRY, then none)')
+    .option(...SHARE_REGISTRY_LOGIN)
     .option('--allow-origin <origin>', 'a website whose pages may use the gateway; may be repeated', collect, [])
     .option('--advertised-url <url>', 'behind a load balancer: the URL of this one gateway, for its consumers')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the gateway has HTTPS')
@@ -65,7 +67,8 @@ async function run(options: GatewayOptions): Promise<void> {
     tls,
     // MQTT 3.1.1 cannot tell a device why it was rejected, so the reason must be logged.
     cluster: mqttPort === undefined ? cluster : { ...cluster, logger: 'warn' },
-    registry: await namedRegistry(options),
+    registry: await serviceRegistry(options),
+    shareRegistryLogin: options.shareRegistryLogin,
     ownUrl: options.advertisedUrl,
     allowedOrigins: options.allowOrigin,
     secret: process.env['OTTLA_GATEWAY_SECRET'],

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { startSql } from '@ottla/host'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
-import { namedRegistry } from '../client/registry-address.ts'
+import { serviceRegistry } from '../client/registry-address.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
@@ -12,6 +12,7 @@ import { stateHome } from '../sql/state-home.ts'
 export interface SqlServerOptions extends ClusterOptions, ServicePortOptions, RegistryOption {
   readonly port: number
   readonly host: string
+  readonly shareRegistryLogin?: boolean
   readonly advertisedUrl?: string
   readonly trustedProxies?: string
   readonly stateDir?: string
@@ -45,7 +46,8 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
     port,
     tls,
     cluster,
-    registry: await namedRegistry(options),
+    registry: await serviceRegistry(options),
+    shareRegistryLogin: options.shareRegistryLogin,
     ownUrl,
     trustedProxies,
     limits,

@@ -24,6 +24,7 @@ import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.t
 import { confirm } from '../client/confirm.ts'
 import { escapeControls, note } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
+import { SHARE_REGISTRY_LOGIN } from '../client/registry-address.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { collect } from '../input/collect.ts'
@@ -89,6 +90,7 @@ function addServer(parent: Command): void {
     .description('keeps persistent queries running, and serves the REST API of ksqlDB')
     .option('--port <port>', 'port of the server', port, SQL_PORT)
     .option('--host <address>', 'the address of the server; other machines need a cluster with SASL', '127.0.0.1')
+    .option(...SHARE_REGISTRY_LOGIN)
     .option('--advertised-url <url>', 'where the other SQL servers reach this one')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the server has HTTPS')
     .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')

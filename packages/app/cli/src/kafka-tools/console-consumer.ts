@@ -5,7 +5,7 @@ import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { writeOut } from '../client/read-range.ts'
 import type { ToolOptions } from './options.ts'
 import { recordPrinter } from './record-printer.ts'
-import { CONNECTION_OPTIONS, type Tool, withCluster, words } from './tool.ts'
+import { CONNECTION_OPTIONS, type Tool, takeSettings, withCluster, words } from './tool.ts'
 import { topicPattern } from './topic-pattern.ts'
 
 /** All other settings configure the connection. */
@@ -19,8 +19,7 @@ export const consoleConsumer: Tool = {
     max-messages timeout-ms isolation-level group formatter property formatter-property key-deserializer value-deserializer`),
   run: async (options) => {
     const settings = options.pairs('consumer-property', 'command-property')
-    const own = new Map([...settings].filter(([key]) => CONSUMER_SETTINGS.includes(key)))
-    for (const key of own.keys()) settings.delete(key)
+    const own = await takeSettings(options, settings, CONSUMER_SETTINGS)
     await withCluster(options, async (kafka) => await consume(kafka, options, own), settings)
   },
 }

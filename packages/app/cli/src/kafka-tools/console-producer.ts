@@ -2,7 +2,7 @@
 import type { CompressionName, ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { linesOf } from '../input/lines.ts'
-import { CONNECTION_OPTIONS, type Tool, withCluster, words } from './tool.ts'
+import { CONNECTION_OPTIONS, type Tool, takeSettings, withCluster, words } from './tool.ts'
 
 /** Tuning options of Java's producer, which do not affect which records are written. */
 const TUNING_OPTIONS = words(`
@@ -26,13 +26,9 @@ export const consoleProducer: Tool = {
     }
     const read = lineReader(options.pairs('property', 'reader-property'))
     const settings = options.pairs('producer-property', 'command-property')
-    const take = (key: string): string | undefined => {
-      const value = settings.get(key)
-      settings.delete(key)
-      return value
-    }
-    const acks = acksOf(options.value('request-required-acks') ?? take('acks') ?? 'all')
-    const compression = (options.value('compression-codec') ?? take('compression.type') ?? 'none') as CompressionName
+    const own = await takeSettings(options, settings, ['acks', 'compression.type'])
+    const acks = acksOf(options.value('request-required-acks') ?? own.get('acks') ?? 'all')
+    const compression = (options.value('compression-codec') ?? own.get('compression.type') ?? 'none') as CompressionName
     await withCluster(
       options,
       async (kafka) => {

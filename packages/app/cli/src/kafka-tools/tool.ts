@@ -1,6 +1,6 @@
 /** Helpers shared by the Kafka-compatible tools. */
 import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
-import { withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, propertiesOf, withKafka } from '../client/cluster.ts'
 import type { OptionNames, ToolOptions } from './options.ts'
 
 export interface Tool extends OptionNames {
@@ -18,18 +18,41 @@ export async function withCluster(
   properties: ReadonlyMap<string, string> = new Map(),
   overrides: Partial<KafkaOptions> = {},
 ): Promise<void> {
+  await withKafka(clusterOptionsOf(options, properties), work, overrides)
+}
+
+/**
+ * Reads the settings that a tool applies itself from its profile, its file and `properties`. It blanks them in
+ * `properties`, so that `withCluster` does not report them as unapplied.
+ */
+export async function takeSettings(
+  options: ToolOptions,
+  properties: Map<string, string>,
+  names: readonly string[],
+): Promise<Map<string, string>> {
+  const all = await propertiesOf(clusterOptionsOf(options, properties))
+  const settings = new Map<string, string>()
+  for (const name of names) {
+    const value = all.get(name)?.trim() ?? ''
+    if (value === '') continue
+    settings.set(name, value)
+    properties.set(name, '')
+  }
+  return settings
+}
+
+function clusterOptionsOf(options: ToolOptions, properties: ReadonlyMap<string, string>): ClusterOptions {
   const config = ['command-config', 'consumer.config', 'producer.config']
     .map((name) => options.value(name))
     .find(Boolean)
   const profile = options.value('profile')
   const brokers = profile === undefined ? options.required('bootstrap-server') : options.value('bootstrap-server')
-  const cluster = {
+  return {
     ...(brokers !== undefined && { brokers }),
     ...(profile !== undefined && { profile }),
     X: Array.from(properties, ([key, value]) => `${key}=${value}`),
     ...(config === undefined ? {} : { config }),
   }
-  await withKafka(cluster, work, overrides)
 }
 
 /** Returns the message of the broker, without the explanations of Ottla's client. */

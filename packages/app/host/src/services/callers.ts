@@ -13,8 +13,10 @@ import type { LazyServiceOptions } from './lazy-service.ts'
 export interface CallerSettings {
   /** With `sasl`, callers must authenticate, and their credentials replace these. */
   readonly cluster: KafkaOptions
-  /** The schema registry. Unless it has credentials of its own, it receives those of the caller. */
+  /** The schema registry. Unless its URL has credentials, it receives those of the caller. */
   readonly registry?: string | RegistryOptions | undefined
+  /** Lends the registry's `authentication` and client certificate to authenticated callers. Default: false. */
+  readonly shareRegistryLogin?: boolean | undefined
   /** Comma-separated IP networks. */
   readonly trustedProxies?: string | undefined
   /** How often credentials and permissions in use are revalidated. Default 30 s. */

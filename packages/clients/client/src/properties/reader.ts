@@ -56,3 +56,11 @@ export class PropertyReader {
 export function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message)
 }
+
+/** Sets a property, and removes its aliases, which could otherwise take precedence. */
+export function overrideProperty(properties: Map<string, string>, name: string, value: string): void {
+  for (const other of properties.keys()) {
+    if ((ALIASES.get(other) ?? other) === (ALIASES.get(name) ?? name)) properties.delete(other)
+  }
+  properties.set(name, value)
+}

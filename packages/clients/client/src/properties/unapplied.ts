@@ -4,7 +4,7 @@ import { REGISTRY_PROPERTY } from './registry.ts'
 
 /** Customary and tuning properties that can be ignored without affecting security, durability or results. */
 const HARMLESS = [
-  /^(config\.providers(\..*)?|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/,
+  /^(config\.providers(\..*)?|(key|value)\.(de)?serializer)$/,
   /^(client\.dns\.lookup|(send|receive)\.buffer\.bytes|(reconnect|retry)\.backoff(\.max)?\.ms)$/,
   /^socket\.(keepalive\.enable|nagle\.disable|(send|receive)\.buffer\.bytes|connection\.setup\.timeout\.max\.ms)$/,
   /^(session\.timeout\.ms|heartbeat\.interval\.ms|metadata\.(max\.idle\.ms|recovery\..*)|topic\.metadata\..*)$/,
@@ -25,7 +25,7 @@ const NOT_APPLIED = [
   /^(group\.(instance\.id|protocol|remote\.assignor)|partition\.assignment\.strategy|share\..*)$/,
   /^(isolation\.level|exclude\.internal\.topics|enable\.partition\.eof|broker\.address\.(family|ttl))$/,
   /^(specific\.avro\.reader|use\.latest\.version|normalize\.schemas|(key|value)\.subject\.name\.strategy)$/,
-  /^(application\.id|replication\.factor)$/,
+  /^(group\.id|auto\..*|enable\.auto.*|application\.id|replication\.factor)$/,
 ]
 
 /** Returns a warning about the known properties that are not applied, or null. Throws for any other property. */
@@ -40,5 +40,6 @@ export function checkUnapplied(properties: ReadonlyMap<string, string>): string 
     const shown = unknown.map((name) => (/^[a-z]+([._-][a-z]+)*$/.test(name) ? name : '(a malformed line)'))
     throw invalid(`ottla does not know the client property ${shown.join(', ')}. Remove it, or check its name`)
   }
-  return names.length === 0 ? null : `these client properties are not applied: ${names.join(', ')}`
+  const set = names.filter((name) => properties.get(name)!.trim() !== '')
+  return set.length === 0 ? null : `these client properties are not applied: ${set.join(', ')}`
 }
