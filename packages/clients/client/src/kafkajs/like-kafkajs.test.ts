@@ -36,6 +36,18 @@ function closing<T extends Pick<Consumer, 'disconnect'>>(client: T): T {
   return client
 }
 
+it('emits REQUEST_TIMEOUT if a broker does not respond', async () => {
+  const silent = createServer((socket) => socket.resume().on('error', () => {}))
+  await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void silent.close())
+  const brokers = [`127.0.0.1:${(silent.address() as { port: number }).port}`]
+  const consumer = closing(kafkaOf({ brokers, requestTimeout: 1 }).consumer({ groupId: 'silent' }))
+  const apiNames: string[] = []
+  consumer.on(consumer.events.REQUEST_TIMEOUT, ({ payload }) => void apiNames.push(payload.apiName))
+  await expect(consumer.connect()).rejects.toThrow('timed out')
+  expect(apiNames).toContain('ApiVersions')
+})
+
 it('has a default export', () => {
   expect(kafkajs.Kafka).toBe(Kafka)
 })
