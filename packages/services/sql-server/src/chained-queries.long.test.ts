@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { clientOf, rowsOf, SECURED, setUp } from './servers.test-support.ts'
+import { clientOf, ORDERS, rowsOf, SALES, SECURED, setUp } from './servers.test-support.ts'
 
 const MINUTE_MS = 60_000
 
@@ -28,3 +28,16 @@ it('counts every record through a chain of queries, after downtime on a secured 
   await restarted.caughtUp()
   expect(await rowsOf(restarted, 'select sum(n) as total from counts')).toEqual([{ TOTAL: 6000 }])
 }, 180_000)
+
+it('warns in the response if a join depends on the timing of another query', async () => {
+  const { sql } = await setUp()
+  await sql.execute(ORDERS + SALES)
+  const join = 'as select o.region, s.total from orders o join sales s on o.region = s.region'
+  const responses = await sql.execute(
+    `create stream dated ${join}; set 'ottla.table.join' = 'current'; create stream latest ${join}`,
+  )
+  expect(responses.map(({ warnings }) => warnings)).toEqual([
+    [{ message: expect.stringContaining('history of SALES') }],
+    [],
+  ])
+}, 60_000)

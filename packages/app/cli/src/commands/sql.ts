@@ -249,6 +249,7 @@ async function print(
 async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
   if (entity['@type'] === 'warning_entity') return note(escapeControls(entity.message))
   if (entity['@type'] === 'currentStatus') {
+    for (const { message } of entity.warnings) note(`warning: ${escapeControls(message)}`)
     const { message, queryId } = entity.commandStatus
     return note(
       escapeControls(

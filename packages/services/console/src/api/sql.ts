@@ -121,7 +121,10 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
 }
 
 function progressOfEntity(entity: Entity | undefined): SqlProgress {
-  if (entity?.['@type'] === 'currentStatus') return { note: entity.commandStatus.message }
+  if (entity?.['@type'] === 'currentStatus')
+    return {
+      note: [entity.commandStatus.message, ...entity.warnings.map(({ message }) => `Warning: ${message}`)].join('\n'),
+    }
   if (entity?.['@type'] === 'warning_entity') return { note: entity.message }
   if (entity?.rows === undefined) return { note: 'Done' }
   const result = { ...tableOf(entity.rows), total: entity.rows.length, kind: 'whole', isCaughtUp: true } as const

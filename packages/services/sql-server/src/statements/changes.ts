@@ -7,10 +7,11 @@ import {
   commandOf,
   deleteTopic,
   type PersistentQuery,
+  reportUnstableHistories,
   type Source,
   SqlError,
 } from '@ottla/sql'
-import type { EntityBody } from '@ottla/sql/client'
+import type { Entity, EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
 import type { Limits } from '../limits.ts'
@@ -25,7 +26,7 @@ const MAX_ATTEMPTS = 10
 
 type Authorization = Pick<Entry, 'grants' | 'shadows'>
 
-export async function change(statement: Change, call: Call): Promise<EntityBody> {
+export async function change(statement: Change, call: Call): Promise<EntityBody & Partial<Pick<Entity, 'warnings'>>> {
   const { log, runners, options, limits } = call.server
   for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
     await runners.cleanUp(0)
@@ -40,6 +41,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody>
       const message = statement.type === 'drop' ? 'There is nothing to drop.' : 'A source with this name exists.'
       return { '@type': 'warning_entity', message }
     }
+    const warnings = await warningsFor(command, catalog, call)
     const commandId = idOf(command, catalog)
     const removes = command.type !== 'insert' && (command.type !== 'create' || command.replaces)
     const version = removes ? catalog.version : null
@@ -56,9 +58,18 @@ export async function change(statement: Change, call: Call): Promise<EntityBody>
       commandId,
       commandStatus: statusOf(command, catalog),
       commandSequenceNumber: offset,
+      warnings,
     }
   }
   throw new ServerError(50_300, 'the statement conflicted repeatedly with concurrent catalog changes. Try again')
+}
+
+async function warningsFor(command: Command, catalog: Catalog, { environment }: Call): Promise<Entity['warnings']> {
+  const warnings: { message: string }[] = []
+  const onProblem = (message: string): void => void warnings.push({ message })
+  if ('query' in command && command.query !== null && command.query.joinsCurrentRows !== true)
+    await reportUnstableHistories(command.query.sources, catalog, { ...environment, onProblem })
+  return warnings
 }
 
 function restartedBy(command: Command, catalog: Catalog): PersistentQuery[] {

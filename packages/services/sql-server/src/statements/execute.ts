@@ -32,7 +32,7 @@ export async function execute(script: string, variables: Map<string, string>, gi
       call.signal.throwIfAborted()
       if (statement.type === 'set') call = { ...call, environment: withSetting(call.environment, statement) }
       const body = await bodyOf(statement, call)
-      if (body !== null) entities.push({ ...body, statementText: `${statement.text};`, warnings: [] })
+      if (body !== null) entities.push({ warnings: [], ...body, statementText: `${statement.text};` })
     } catch (error) {
       throw serverError(error, `${statement.text};`, entities)
     }
