@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { partitionOfKey } from '../index.ts'
+import { type Producer, partitionOfKey } from '../index.ts'
 import { startClient } from '../service.test-support.ts'
 
 const CLUSTER = { topics: [{ name: 'orders', partitions: 8 }] }
@@ -30,4 +30,25 @@ it.each<[string, () => unknown]>([
   const next = producer.send('orders', { value: 'c' })
   await expect(failed).rejects.toThrow(message)
   expect(await next).toMatchObject({ partition: 0, offset: 0 })
+})
+
+it('keeps the order of calls when the partitioner itself sends', async () => {
+  const producer: Producer = (await startClient({}, CLUSTER)).kafka.producer({
+    partitioner: ({ value }) => {
+      if (String(value) === 'first') void producer.send('orders', { value: 'nested' })
+      return 0
+    },
+  })
+  const sends = ['first', 'second'].map((value) => producer.send('orders', { value }))
+  expect(await Promise.all(sends)).toMatchObject([{ offset: 0 }, { offset: 1 }])
+})
+
+it.each([
+  ['1', 1],
+  [null, 5],
+])('stores a record with the untyped partition %o once', async (given, partition) => {
+  const { kafka } = await startClient({}, CLUSTER)
+  const producer = kafka.producer({ partitioner: () => 5, idempotent: false, deliveryTimeoutMs: 10_000 })
+  const sent = await producer.send('orders', { value: 'a', partition: given as never })
+  expect(sent).toMatchObject({ partition, offset: 0 })
 })

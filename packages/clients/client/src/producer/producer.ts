@@ -60,8 +60,11 @@ export class Producer {
       flush: () => this.flush(),
       discard: (error) => this.#discard(error),
     })
+    const previous = this.#transaction
     this.#transaction = transaction
     try {
+      // An abort in progress would also discard the records of this transaction. `begin` repeats one that fails.
+      await previous?.aborting?.catch(() => {})
       await transactions.begin()
     } catch (error) {
       transaction.isActive = false
@@ -270,8 +273,9 @@ export class Producer {
     const encodedRecords: QueuedRecord[] = []
     const pendingSerializations: (() => Promise<unknown>)[] = []
     for (const record of records) {
-      const { partition = -1, timestamp = now } = record
-      if (!Number.isInteger(Number(partition))) throw invalid(`\`partition\` must be an integer, but is ${partition}.`)
+      const { timestamp = now } = record
+      const partition = Number(record.partition ?? -1)
+      if (!Number.isInteger(partition)) throw invalid(`\`partition\` must be an integer, but is ${record.partition}.`)
       if (typeof timestamp !== 'bigint' && !Number.isFinite(timestamp)) {
         throw invalid(`\`timestamp\` must be a number of ms since 1970, but is ${String(timestamp)}.`)
       }

@@ -39,6 +39,7 @@ export class TopicQueue {
   /** Sends that have already waited for new partitions. They fail if they still name an unknown one. */
   readonly #checkedSends = new WeakSet<QueuedSend>()
   #isAwaitingMemory = false
+  #isPartitioning = false
   /** Active while sends are waiting. Fires no later than the oldest one's deadline. */
   #timer: Timer | null = null
 
@@ -65,6 +66,8 @@ export class TopicQueue {
    * finished.
    */
   pump(): void {
+    // A partitioner has called `send`. Later calls must not overtake the one that is being partitioned.
+    if (this.#isPartitioning) return
     this.#drainToBatches()
     this.#scheduleExpiry()
   }
@@ -98,6 +101,7 @@ export class TopicQueue {
   ): readonly QueuedRecord[] {
     const { partitioner } = this.#settings
     if (partitioner === null) return records
+    this.#isPartitioning = true
     try {
       for (const record of records)
         if (record.partition < 0) record.partition = customPartition(partitioner, info, record)
@@ -105,6 +109,8 @@ export class TopicQueue {
     } catch (error) {
       pendingSend.failAll(toError(error))
       return []
+    } finally {
+      this.#isPartitioning = false
     }
   }
 

@@ -19,6 +19,11 @@ interface TransactionContext {
 export class Transaction {
   /** False after `commit` or `abort`. */
   isActive = true
+  /** @internal Set once `abort` is called. */
+  aborting: Promise<void> | null = null
+  /** The transaction must outlast these requests, or a late retry would become part of the next one. */
+  readonly #offsetRequests: Promise<void>[] = []
+  #isCommitting = false
   readonly #transactions: Transactions
   readonly #context: TransactionContext
 
@@ -55,8 +60,10 @@ export class Transaction {
    * ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID after a rebalance (KIP-447).
    */
   async sendOffsets(group: CommittingGroup, offsets: readonly OffsetToCommit[]): Promise<void> {
-    this.#assertActive()
-    await this.#recordFailure(this.#transactions.sendOffsets(group, offsets))
+    this.#assertOpen()
+    const request = this.#recordFailure(this.#transactions.sendOffsets(group, offsets))
+    this.#offsetRequests.push(request)
+    await request
   }
 
   /**
@@ -64,8 +71,20 @@ export class Transaction {
    * again. After PRODUCER_FENCED, another producer has this transactional id, so close this one.
    */
   async commit(): Promise<void> {
-    this.#assertActive()
+    this.#assertOpen()
+    this.#isCommitting = true
+    try {
+      await this.#commit()
+    } finally {
+      this.#isCommitting = false
+    }
+  }
+
+  async #commit(): Promise<void> {
     await this.#context.flush()
+    await Promise.allSettled(this.#offsetRequests)
+    // `close` or `abort` may have been called meanwhile.
+    this.#assertActive()
     const { error } = this.#transactions
     if (error !== null) {
       const message = `the transaction cannot be committed, because a part of it failed: ${error.message} Abort it, and try again.`
@@ -77,13 +96,20 @@ export class Transaction {
 
   /**
    * Aborts the transaction. Consumers with `read_committed` will not see its records. Rejects with a KafkaError, for
-   * example PRODUCER_FENCED, or INVALID_ARGUMENT if the transaction has ended.
+   * example PRODUCER_FENCED, or INVALID_ARGUMENT if the transaction has ended. After a failure, the next
+   * `beginTransaction` completes the abort.
    */
   async abort(): Promise<void> {
     this.#assertActive()
     this.isActive = false
+    this.aborting = this.#abort()
+    await this.aborting
+  }
+
+  async #abort(): Promise<void> {
     const dropped = await this.#context.discard(new KafkaError('ABORTED', 'the transaction was aborted'))
-    await this.#transactions.abort(dropped)
+    const offsetResults = await Promise.allSettled(this.#offsetRequests)
+    await this.#transactions.abort(dropped || offsetResults.some(({ status }) => status === 'rejected'))
   }
 
   async #add<K, V>(
@@ -91,7 +117,7 @@ export class Transaction {
     records: readonly ProducerRecord<K, V>[],
     options?: RecordOptions,
   ): Promise<RecordMetadata[]> {
-    this.#assertActive()
+    this.#assertOpen()
     return await this.#recordFailure(this.#context.add(topic, records, options))
   }
 
@@ -102,6 +128,12 @@ export class Transaction {
       if (this.isActive) this.#transactions.error ??= error as Error
       throw error
     }
+  }
+
+  /** Anything added during the commit could become part of the next transaction. */
+  #assertOpen(): void {
+    this.#assertActive()
+    if (this.#isCommitting) throw new KafkaError('INVALID_ARGUMENT', 'this transaction is being committed')
   }
 
   #assertActive(): void {

@@ -56,6 +56,68 @@ describe.each([
     expect(await committed('bank')).toBe('a1 a2 a3 b')
   })
 
+  it.each(['rejected', 'unanswered'])('never commits the records of a transaction whose abort was %s', async (name) => {
+    await server.createTopics({ name, partitions: 1 })
+    await using impatient = new Kafka({ brokers: server.brokers, callTimeoutMs: 2000 })
+    const producer = impatient.producer({ transactionalId: name })
+    const aborted = await producer.beginTransaction()
+    await aborted.send(name, { value: 'never' })
+    const fault =
+      name === 'rejected'
+        ? server.faults.fail('EndTxn', 'UNKNOWN_SERVER_ERROR')
+        : server.faults.loseResponse('EndTxn', { times: Infinity })
+    expect(await codeOf(aborted.abort())).not.toBe('succeeded')
+    fault.cancel()
+    await producer.transact((tx) => tx.send(name, { value: 'a' }))
+    expect(await committed(name)).toBe('a')
+  })
+
+  it('begins a transaction only after the previous abort has finished', async () => {
+    await server.createTopics({ name: 'overlap', partitions: 1 })
+    const producer = kafka.producer({ transactionalId: 'overlap' })
+    const aborted = await producer.beginTransaction()
+    await aborted.send('overlap', { value: 'never' })
+    server.faults.fail('EndTxn', 'COORDINATOR_LOAD_IN_PROGRESS', { times: 2 })
+    const aborting = aborted.abort()
+    await producer.transact(async (tx) => {
+      await tx.send('overlap', { value: 'a' })
+      await aborting
+    })
+    expect(await committed('overlap')).toBe('a')
+  })
+
+  it.each(['commit', 'abort'] as const)('includes offsets that are still being sent in its %s', async (end) => {
+    const name = `late-${end}`
+    await server.createTopics({ name, partitions: 1 })
+    const producer = kafka.producer({ transactionalId: name })
+    const first = await producer.beginTransaction()
+    await first.send(name, { value: 'a' })
+    const api = version === 0 ? 'AddOffsetsToTxn' : 'TxnOffsetCommit'
+    server.faults.fail(api, 'COORDINATOR_LOAD_IN_PROGRESS', { times: 2 })
+    await Promise.all([first.sendOffsets({ groupId: name }, [{ topic: name, partition: 0, offset: 1 }]), first[end]()])
+    const second = await producer.beginTransaction()
+    await second.send(name, { value: 'b' })
+    await (end === 'commit' ? second.abort() : second.commit())
+    await using consumer = kafka.consumer({ groupId: name })
+    const [found] = await consumer.committed([{ topic: name, partition: 0 }])
+    expect(found?.offset).toBe(end === 'commit' ? 1 : undefined)
+  })
+
+  it('does not report a commit as successful if `close` has aborted the transaction meanwhile', async () => {
+    await server.createTopics({ name: 'closed', partitions: 1 })
+    const producer = kafka.producer({ transactionalId: 'closed' })
+    const open = await producer.beginTransaction()
+    const outcomes = [open.send('closed', { value: 'a' }), open.commit(), producer.close()].map(codeOf)
+    expect(await Promise.all(outcomes)).toEqual(['ABORTED', 'INVALID_ARGUMENT', 'succeeded'])
+  })
+
+  it('rejects a record that is sent during the commit', async () => {
+    await server.createTopics({ name: 'ending', partitions: 1 })
+    const open = await kafka.producer({ transactionalId: 'ending' }).beginTransaction()
+    const outcomes = [open.commit(), open.send('ending', { value: 'a' })].map(codeOf)
+    expect(await Promise.all(outcomes)).toEqual(['succeeded', 'INVALID_ARGUMENT'])
+  })
+
   it('commits offsets together with the records', async () => {
     await server.createTopics({ name: 'in', partitions: 1 }, { name: 'out', partitions: 1 })
     const producer = kafka.producer({ transactionalId: 'mover' })

@@ -60,6 +60,8 @@ export class Transactions {
   #isAddingPartitions = false
   #hasOffsets = false
   #isTransactionV2 = false
+  /** True after a failed abort. The transaction may still be open, and the next commit would include its records. */
+  #isAbortUnconfirmed = false
   /** If set, the open transaction has failed and can only be aborted. */
   error: Error | null = null
 
@@ -73,6 +75,7 @@ export class Transactions {
   /** Initializes the producer id on first use, which fences earlier producers and aborts their open transaction. */
   async begin(): Promise<void> {
     if (this.#producerId === null) await this.#initProducerId()
+    else if (this.#isAbortUnconfirmed) await this.abort(true)
     const coordinator = await this.#engine.connect(transactionCoordinator(this.transactionalId))
     this.#isTransactionV2 = coordinator.featureLevel('transaction.version') >= 2
     this.error = null
@@ -146,9 +149,11 @@ export class Transactions {
    */
   async abort(dropped: boolean): Promise<void> {
     const failed = this.error !== null
+    this.#isAbortUnconfirmed = true
     if (!failed && !dropped) await this.#endTransaction(false)
     this.#reset()
     if (failed || dropped) await this.#initProducerId()
+    this.#isAbortUnconfirmed = false
   }
 
   async #endTransaction(committed: boolean): Promise<void> {
