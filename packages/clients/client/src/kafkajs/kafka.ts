@@ -2,6 +2,7 @@ import { NodeClock } from '@ottla/io-node'
 import { createAdmin } from './admin/admin.ts'
 import { checkTlsIsNotIgnored } from './check-tls.ts'
 import { type ClusterView, clusterViews } from './cluster-view.ts'
+import type { CommitListeners } from './commit-listeners.ts'
 import { logLevel } from './constants.ts'
 import { createConsumer } from './consumer/consumer.ts'
 import { consoleLogCreator } from './environment.ts'
@@ -16,6 +17,7 @@ import type { Producer, ProducerConfig } from './types/producer.ts'
 export class Kafka {
   readonly #config: KafkaConfig
   readonly #logger: Logger
+  readonly #commitListeners: CommitListeners = new Set()
 
   constructor(config: KafkaConfig) {
     checkTlsIsNotIgnored(config)
@@ -30,11 +32,11 @@ export class Kafka {
   }
 
   producer(config: ProducerConfig = {}): Producer {
-    return createProducer(this.#config, this.#logger, config, !isInstrumented(this, 'producer'))
+    return createProducer(this.#config, this.#logger, config, !isInstrumented(this, 'producer'), this.#commitListeners)
   }
 
   consumer(config: ConsumerConfig): Consumer {
-    return createConsumer(this.#config, this.#logger, config, !isInstrumented(this, 'consumer'))
+    return createConsumer(this.#config, this.#logger, config, !isInstrumented(this, 'consumer'), this.#commitListeners)
   }
 
   admin(config: AdminConfig = {}): Admin {

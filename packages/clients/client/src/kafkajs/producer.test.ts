@@ -28,6 +28,25 @@ describe('the producer of KafkaJS with a real node', () => {
   const values = async (topic: string, partition = 0): Promise<(string | null)[]> =>
     (await readPartition(reader.engine, topic, partition)).map(({ value }) => value)
 
+  it.each([null, undefined, NaN, '', false])('rejects the partitioner result %o', async (result) => {
+    const producer = kafka.producer({ createPartitioner: () => () => result as number })
+    await expect(producer.send({ topic: 'orders', messages: [{ value: 'a' }] })).rejects.toThrow('Invalid partition')
+    await producer.disconnect()
+  })
+
+  it.each(['stored', 'refused'])('stays idempotent after giving up on a batch that was %s', async (topic) => {
+    await server.createTopics({ name: topic, partitions: 1 })
+    const producer = kafka.producer({ idempotent: true, retry: { retries: 1 } })
+    const send = (value: string) => producer.send({ topic, messages: [{ value }] })
+    await send('a')
+    if (topic === 'stored') server.faults.loseResponse('Produce', { times: 2 })
+    else server.faults.fail('Produce', 'NOT_ENOUGH_REPLICAS', { times: 2 })
+    await expect(send('b')).rejects.toBeInstanceOf(Error)
+    await send('c')
+    expect((await values(topic)).join('')).toBe(topic === 'stored' ? 'abc' : 'ac')
+    await producer.disconnect()
+  })
+
   it('sends without `connect`, and returns the same results as KafkaJS', async () => {
     const producer = kafka.producer()
     const messages = [{ value: 'hello' }, { key: 'k', value: null, headers: { a: ['1', '2'] } }]

@@ -5,8 +5,10 @@ import type { CompressionName } from '../producer/options.ts'
 import type { RecordMetadata as EngineRecordMetadata } from '../producer/pending-send.ts'
 import { Producer as EngineProducer } from '../producer/producer.ts'
 import type { ProducerRecord as EngineRecord } from '../producer/record.ts'
+import type { OffsetToCommit } from '../producer/transactions.ts'
 import { Client } from './client.ts'
 import { clusterViews } from './cluster-view.ts'
+import type { CommitListeners } from './commit-listeners.ts'
 import { reconnectError } from './convert-error.ts'
 import { KafkaJSNonRetriableError } from './errors.ts'
 import { flagOf, integerOf } from './loose-values.ts'
@@ -39,6 +41,7 @@ export function createProducer(
   logger: Logger,
   options: ProducerConfig,
   tracing: boolean,
+  commitListeners: CommitListeners,
 ): Producer {
   const { retry, metadataMaxAge, maxInFlightRequests, idempotent = false } = options
   const client = new Client({
@@ -54,7 +57,7 @@ export function createProducer(
   if (idempotent && client.retry.retries < 1) {
     throw new KafkaJSNonRetriableError('Idempotent producer must allow retries to protect against transient errors')
   }
-  const pool = new ProducerPool(client, options)
+  const pool = new ProducerPool(client, options, commitListeners)
   const producer: Producer = {
     events: EVENTS,
     on: (name, listener) => client.events.on(name, listener as (event: unknown) => void),
@@ -94,11 +97,13 @@ class ProducerPool {
   readonly #client: Client<ProducerEvents>
   readonly #options: ProducerConfig
   readonly #partitioner: (args: PartitionerArgs) => number
+  readonly #commitListeners: CommitListeners
   #producers = new Map<string | number, EngineProducer>()
   #closing = false
   #transaction: { readonly isActive: boolean } | null = null
 
-  constructor(client: Client<ProducerEvents>, options: ProducerConfig) {
+  constructor(client: Client<ProducerEvents>, options: ProducerConfig, commitListeners: CommitListeners) {
+    this.#commitListeners = commitListeners
     this.#client = client
     this.#options = options
     this.#partitioner = (options.createPartitioner ?? Partitioners.DefaultPartitioner)()
@@ -147,6 +152,7 @@ class ProducerPool {
       const producer = this.#producer(engine, 'transaction', () => ({ transactionalId, ...limit }))
       const inner = await producer.beginTransaction()
       this.#transaction = inner
+      const sentOffsets: { groupId: string; offsets: OffsetToCommit[] }[] = []
       const guarded = async <T>(work: () => Promise<T>): Promise<T> => {
         if (!inner.isActive) throw new KafkaJSNonRetriableError('Cannot continue to use transaction once ended')
         try {
@@ -173,9 +179,15 @@ class ProducerPool {
                 offset: BigInt(offset),
               })),
             )
+            sentOffsets.push({ groupId: consumerGroupId, offsets })
             await inner.sendOffsets({ groupId: consumerGroupId }, offsets)
           }),
-        commit: () => guarded(() => inner.commit()),
+        commit: () =>
+          guarded(async () => {
+            await inner.commit()
+            for (const { groupId, offsets } of sentOffsets)
+              for (const listener of this.#commitListeners) listener(groupId, offsets)
+          }),
         abort: () => guarded(() => inner.abort()),
         isActive: () => inner.isActive,
       }
@@ -250,7 +262,8 @@ class ProducerPool {
     const metadata = partitionMetadata(partitions)
     return messages.map((message) => {
       const { key = null, value, headers, timestamp } = message
-      const partition = Number(
+      const partition = partitionOf(
+        name,
         requireSync('partitioner', this.#partitioner({ topic: name, partitionMetadata: metadata, message })),
       )
       const record: { -readonly [Name in keyof EngineRecord]: EngineRecord[Name] } = { key, value, partition }
@@ -262,6 +275,13 @@ class ProducerPool {
 }
 
 const CODECS: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
+
+/** `Number` alone would send every message to partition 0 for results such as null. */
+function partitionOf(topic: string, chosen: unknown): number {
+  const partition = chosen === null || chosen === '' || typeof chosen === 'boolean' ? NaN : Number(chosen)
+  if (Number.isInteger(partition)) return partition
+  throw new KafkaJSNonRetriableError(`Invalid partition [${String(chosen)}] for topic "${topic}", expected an integer`)
+}
 
 function headersOf(headers: NonNullable<Message['headers']>): NonNullable<EngineRecord['headers']> {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, value ?? null]))

@@ -1,6 +1,7 @@
 import { describeGroup } from '../admin/groups.ts'
 import { Client } from '../client.ts'
 import { clusterViews } from '../cluster-view.ts'
+import type { CommitListeners } from '../commit-listeners.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { withFields } from '../logger.ts'
 import { integerOf } from '../loose-values.ts'
@@ -31,15 +32,14 @@ const EVENTS: ConsumerEvents = {
   REQUEST_QUEUE_SIZE: 'consumer.network.request_queue_size',
 }
 
-export function createConsumer(config: KafkaConfig, root: Logger, options: ConsumerConfig, tracing: boolean): Consumer {
-  if (!options?.groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.')
-  const heartbeatInterval = integerOf('heartbeatInterval', options.heartbeatInterval) ?? 3000
-  const sessionTimeout = integerOf('sessionTimeout', options.sessionTimeout) ?? 30_000
-  if (heartbeatInterval >= sessionTimeout) {
-    throw new KafkaJSNonRetriableError(
-      `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
-    )
-  }
+export function createConsumer(
+  config: KafkaConfig,
+  root: Logger,
+  options: ConsumerConfig,
+  tracing: boolean,
+  commitListeners: CommitListeners,
+): Consumer {
+  checkConfig(options)
   const { groupId, retry, metadataMaxAge, maxInFlightRequests } = options
   const logger = withFields(root, { groupId })
   const client: Client<ConsumerEvents> = new Client({
@@ -58,7 +58,7 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
   })
   // Without its own `retry`, a KafkaJS consumer retries its handler five times, whatever the client's `retries`.
   const handlerRetry = retryOf(config.retry, retry === undefined ? { retries: 5 } : retry)
-  const session = new Session(client, options, handlerRetry)
+  const session = new Session(client, options, handlerRetry, commitListeners)
   const consumer: Consumer = {
     events: EVENTS,
     on: (name, listener) => client.events.on(name, listener as (event: unknown) => void),
@@ -98,4 +98,15 @@ export function createConsumer(config: KafkaConfig, root: Logger, options: Consu
   }
   clusterViews.set(consumer, client.cluster)
   return consumer
+}
+
+function checkConfig(options: ConsumerConfig): void {
+  if (!options?.groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.')
+  const heartbeatInterval = integerOf('heartbeatInterval', options.heartbeatInterval) ?? 3000
+  const sessionTimeout = integerOf('sessionTimeout', options.sessionTimeout) ?? 30_000
+  if (heartbeatInterval >= sessionTimeout) {
+    throw new KafkaJSNonRetriableError(
+      `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
+    )
+  }
 }

@@ -124,8 +124,10 @@ export class Handler {
       heartbeat: heartbeatOf(batch),
       pause: () => this.#context.pause(topic, partition),
       commitOffsetsIfNecessary: async (offsets) => {
-        if (offsets === undefined) await this.#commitIfNecessary()
-        else await this.#context.commit(flattenOffsets(offsets.topics))
+        if (offsets === undefined) return await this.#commitIfNecessary()
+        const positions = flattenOffsets(offsets.topics)
+        await this.#context.commit(positions)
+        this.#context.progress.committedExplicitly(positions)
       },
       uncommittedOffsets: () => offsetsOf(this.#context.progress.uncommitted().map(positionOf)),
       isRunning: () => this.#context.isRunning(),
@@ -166,6 +168,8 @@ export class Handler {
 
   async #commit(): Promise<void> {
     await drained(this.#backgroundCommits)
+    // A consumer that stops commits by itself.
+    if (!this.#context.isRunning()) return
     const { progress } = this.#context
     if (await this.#sendCommit(progress.uncommitted())) progress.resetDue()
   }

@@ -1,6 +1,7 @@
 import type { Clock } from '@ottla/base'
 import { type AssignedPartition, keyOf } from '../../consumer/assigned-partition.ts'
 import { groupBy } from '../../group-by.ts'
+import type { OffsetToCommit } from '../../producer/transactions.ts'
 import type { Offsets } from '../types/offsets.ts'
 
 /** The position of the application in one partition, since it got the partition or called `seek`. */
@@ -80,6 +81,14 @@ export class Progress {
       track.committed = offset
       // Concurrent commits can complete out of order.
       if (isUncommitted(track)) this.#changed.add(track)
+    }
+  }
+
+  /** Records offsets that the application has chosen, and committed directly or in a transaction. */
+  committedExplicitly(offsets: readonly OffsetToCommit[]): void {
+    for (const { topic, partition, offset } of offsets) {
+      const track = this.#byPartition.get(keyOf(topic, partition))
+      if (track !== undefined) this.committed([{ track, offset: Number(offset) }])
     }
   }
 

@@ -6,8 +6,10 @@ import { Consumer as EngineConsumer } from '../../consumer/consumer.ts'
 import type { OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
+import type { OffsetToCommit } from '../../producer/transactions.ts'
 import { Spans } from '../../tracing/spans.ts'
 import type { Client } from '../client.ts'
+import type { CommitListeners } from '../commit-listeners.ts'
 import { reasonOf, reconnectError } from '../convert-error.ts'
 import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts'
 import { integerOf } from '../loose-values.ts'
@@ -35,7 +37,10 @@ export class Session {
   /** The offsets of `seek` calls for partitions that the consumer does not have yet. */
   readonly #pendingSeeks = new Map<string, TopicPartitionOffset>()
   readonly #progress: Progress
+  readonly #commitListeners: CommitListeners
   #consumer: EngineConsumer | null = null
+  /** The consumer that is waiting for its handlers before it closes. They can still commit. */
+  #stoppingConsumer: EngineConsumer | null = null
   #outageMonitor: OutageMonitor | null = null
   #restartTimer: Timer | null = null
   /** Resolves when the previous consumer has closed. */
@@ -53,7 +58,13 @@ export class Session {
   #rebalanceStartedAt = 0
   #onJoined: () => void = () => {}
 
-  constructor(client: Client<ConsumerEvents>, options: ConsumerConfig, handlerRetry: Retry) {
+  constructor(
+    client: Client<ConsumerEvents>,
+    options: ConsumerConfig,
+    handlerRetry: Retry,
+    commitListeners: CommitListeners,
+  ) {
+    this.#commitListeners = commitListeners
     this.#handlerRetry = handlerRetry
     this.#client = client
     this.#options = options
@@ -99,14 +110,21 @@ export class Session {
 
   #close(consumer: EngineConsumer): Promise<void> {
     this.#consumer = null
+    this.#stoppingConsumer = consumer
+    this.#commitListeners.delete(this.#onTransactionCommitted)
     this.#outageMonitor?.close()
     this.#outageMonitor = null
     this.#fetchEvents?.close()
     this.#fetchEvents = null
-    const closed = consumer.close().then(() => {
-      this.#emit('STOP')
-      this.#client.logger.info('Stopped')
-    })
+    const closed = consumer
+      .close()
+      .finally(() => {
+        if (this.#stoppingConsumer === consumer) this.#stoppingConsumer = null
+      })
+      .then(() => {
+        this.#emit('STOP')
+        this.#client.logger.info('Stopped')
+      })
     this.#closing = closed.catch(() => {})
     return closed
   }
@@ -132,7 +150,18 @@ export class Session {
   }
 
   async commit(offsets: readonly OffsetAndMetadata[]): Promise<void> {
-    const consumer = this.#requireConsumer()
+    await this.#commitAs(this.#consumer ?? this.#stoppingConsumer ?? this.#requireConsumer(), offsets)
+    this.#progress.committedExplicitly(offsets)
+  }
+
+  readonly #onTransactionCommitted = (groupId: string, offsets: readonly OffsetToCommit[]): void => {
+    if (groupId === this.#options.groupId) this.#progress.committedExplicitly(offsets)
+  }
+
+  async #commitAs(consumer: EngineConsumer, offsets: readonly OffsetAndMetadata[]): Promise<void> {
+    // A handler that has outlived its consumer must not overwrite the offsets of a restarted one.
+    if (consumer !== this.#consumer && consumer !== this.#stoppingConsumer)
+      throw new KafkaJSNonRetriableError('Cannot commit offsets, because the consumer has stopped')
     await consumer.commit(offsets)
     this.#emit('COMMIT_OFFSETS', { ...this.#memberFields(consumer), ...offsetsOf(offsets) })
   }
@@ -201,6 +230,7 @@ export class Session {
       onPartitionsLost: (partitions) => this.#onRevoked(consumer, partitions),
     })
     this.#consumer = consumer
+    this.#commitListeners.add(this.#onTransactionCommitted)
     let crashed = Promise.resolve()
     this.#outageMonitor = new OutageMonitor({
       engine,
@@ -308,7 +338,7 @@ export class Session {
       clock: world.clock,
       logger: this.#client.logger,
       emit: (event, payload) => this.#emit(event, payload),
-      commit: (offsets) => this.commit(offsets),
+      commit: (offsets) => this.#commitAs(consumer, offsets),
       pause: (topic, partition) => {
         this.pause([{ topic, partitions: [partition] }], true)
         return () => this.pause([{ topic, partitions: [partition] }], false)
