@@ -176,3 +176,13 @@ it('accepts a shared record whose handler returns an unrelated value', async () 
   await running
   await eventually(() => kafka.admin().groups.lag('g')).toMatchObject([{ lag: 0 }])
 })
+
+it('fails the run and keeps the record if a share handler returns a misspelled acknowledgement', async () => {
+  const { kafka } = await withRecords()
+  await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  const open = () => kafka.shareConsumer({ groupId: 'g', topics: ['orders'] })
+  await expect(open().run(() => 'RELEASE' as never)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' })
+  const offsets: number[] = []
+  void open().run(({ offset }) => void offsets.push(offset))
+  await eventually(() => offsets).toEqual([0, 1, 2])
+})

@@ -1,6 +1,6 @@
 import { silentLogger } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
-import { Kafka } from './index.ts'
+import { Kafka, topic } from './index.ts'
 import { eventually, startClient, steppedWorld } from './service.test-support.ts'
 
 describe('health', () => {
@@ -50,6 +50,50 @@ describe('health', () => {
     })
     await consumer.close()
     await eventually(() => kafka.health()).toMatchObject({ status: 'up', consumers: [] })
+  })
+
+  it.each([
+    ['ListOffsets', 'KAFKA_STORAGE_ERROR'],
+    ['Fetch', 'KAFKA_STORAGE_ERROR'],
+    ['Fetch', 'FETCH_SESSION_ID_NOT_FOUND'],
+  ] as const)('reports a consumer as stalled while %s keeps failing with %s', async (api, error) => {
+    const { server, kafka } = await startClient({ callTimeoutMs: 2000 })
+    const fault = server.faults.fail(api, error, { times: Infinity })
+    const consumer = kafka.consumer({ topics: ['orders'] })
+    void consumer.run(() => {})
+    await eventually(() => consumer.health().state).toBe('stalled')
+    fault.cancel()
+    await eventually(() => consumer.health().state).toBe('running')
+  })
+
+  it('reports a fatal error, and no lag of 0, before the application asks for the next record', async () => {
+    const { server, kafka } = await startClient()
+    await kafka.producer().send('orders', { value: 'a' })
+    const group = { groupId: 'g', groupProtocol: 'classic', heartbeatIntervalMs: 20 } as const
+    const consumer = kafka.consumer({ ...group, topics: ['orders'], autoOffsetReset: 'earliest' })
+    for await (const _ of consumer) {
+      server.faults.fail('Heartbeat', 'GROUP_AUTHORIZATION_FAILED')
+      await eventually(() => consumer.assignment).toEqual([])
+      expect.soft(consumer.metrics()['records-lag-max']).toBeNaN()
+      await eventually(() => consumer.health().state).toBe('failed')
+      break
+    }
+  })
+
+  it('reports a consumer as stalled while its deserializer waits for a service', async () => {
+    const { kafka } = await startClient()
+    await kafka.producer().send('orders', { value: 'a' })
+    let isDown = true
+    const deserialize = (): string => {
+      if (isDown) throw Object.assign(new Error('no registry'), { retriable: true })
+      return ''
+    }
+    const topics = [topic('orders', { value: { serialize: String, deserialize } })]
+    const consumer = kafka.consumer({ groupId: 'g', topics, autoOffsetReset: 'earliest', retry: { attempts: 2 } })
+    void consumer.run(() => {})
+    await eventually(() => consumer.health().state).toBe('stalled')
+    isDown = false
+    await eventually(() => consumer.health().state).toBe('running')
   })
 
   it('keeps the lag of a quiet partition fresh, unless it is paused or the broker hangs', async () => {

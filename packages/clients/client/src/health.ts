@@ -36,8 +36,8 @@ export interface ConsumerHealth {
    * - `idle`: the application has not asked for records yet.
    * - `joining`: the consumer is starting, rebalancing, or looking for its group coordinator.
    * - `running`: it is working normally, possibly without any partitions.
-   * - `stalled`: a partition cannot be fetched, or a handler has exceeded `maxPollIntervalMs`.
-   * - `failed`: `run` or a loop has ended with an error, and has not been started again.
+   * - `stalled`: a partition cannot be fetched or deserialized, or a handler has exceeded `maxPollIntervalMs`.
+   * - `failed`: `run` or a loop has ended or is about to end with an error, and has not been started again.
    * - `stopped`: the application has stopped it.
    */
   readonly state: 'idle' | 'joining' | 'running' | 'stalled' | 'failed' | 'stopped'

@@ -38,7 +38,10 @@ export interface ConsumerMetrics {
   readonly 'records-consumed-total': number
   /** Fetched bytes of record batches, before decompression. */
   readonly 'bytes-consumed-total': number
-  /** The current lag of the partition that is furthest behind. NaN if it appears to be 0, but some lag is stale. */
+  /**
+   * The current lag of the partition that is furthest behind. NaN if it appears to be 0, but some lag is stale or the
+   * consumer has no partitions.
+   */
   readonly 'records-lag-max': number
   readonly 'fetch-total': number
   /** In ms, over the last 30 to 60 s, including the broker's wait for records. NaN without any response. */

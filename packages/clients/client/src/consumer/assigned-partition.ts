@@ -58,6 +58,8 @@ export class AssignedPartition {
   notBefore = 0
   /** The number of errors since the last successful request. */
   failures = 0
+  /** True while the next record cannot be deserialized, because a service such as the schema registry is down. */
+  hasSerdeOutage = false
   /** The last response was empty, so the next request may wait. */
   caughtUp = false
   /** The preferred read replica (KIP-392), valid until `preferredUntil`. */
@@ -182,6 +184,7 @@ export class AssignedPartition {
   /** Repositions the partition, discarding fetched records and invalidating those in progress. */
   seek(start: StartOffset | 'reset', leaderEpoch = -1): void {
     this.version++
+    this.hasSerdeOutage = false
     this.outOfRange = -1
     this.#postponed = false
     this.#requeued = []
@@ -283,6 +286,7 @@ export class AssignedPartition {
   /** Marks all records below `offset` as processed. */
   resolve(offset: number, leaderEpoch: number, timestamp: number): void {
     this.activity++
+    this.hasSerdeOutage = false
     this.processed = offset
     this.processedEpoch = leaderEpoch
     this.processedTimestamp = timestamp

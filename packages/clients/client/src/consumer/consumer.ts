@@ -89,6 +89,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
         allowAutoTopicCreation: options.allowAutoTopicCreation ?? true,
         addPartition: (topic, partition, start) => this.#addPartition(topic, partition, start),
         registerTypedTopic: (topic) => this.#registerTypedTopic(topic),
+        forgetTypedTopic: (name) => this.#typedTopics.delete(name),
       },
       [...(options.topics ?? [])],
     )
@@ -240,7 +241,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     return {
       'records-consumed-total': this.#feed.consumedRecords,
       'bytes-consumed-total': fetchedBytes,
-      'records-lag-max': maxLagOf(this.lag()),
+      'records-lag-max': partitions.size === 0 ? NaN : maxLagOf(this.lag()),
       'fetch-total': responseTimes.total,
       'fetch-latency-avg': avgMs,
       'fetch-latency-max': maxMs,
@@ -256,6 +257,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (this.#failure !== null) return { groupId, state: 'failed', reason: this.#failure.message }
     if (this.#feed.stopped) return { groupId, state: 'stopped', reason: null }
     if (!this.#isConsuming) return { groupId, state: 'idle', reason: null }
+    const { pendingError } = this.#fetcher
+    if (pendingError !== null) return { groupId, state: 'failed', reason: pendingError.message }
     const reason = this.#stallReason()
     if (reason !== null) return { groupId, state: 'stalled', reason }
     const isJoining = this.#group?.isJoining ?? (!this.#subscriber.isEmpty && this.#fetcher.partitions.size === 0)
@@ -268,6 +271,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     for (const assigned of this.#fetcher.partitions.values()) {
       if (isFetchStalled(assigned, this.#fetcher.sessionOf(assigned), cutoff))
         return `topic "${assigned.topic}" partition ${assigned.partition} cannot be fetched`
+      if (assigned.hasSerdeOutage) return `the deserializer of topic "${assigned.topic}" is waiting for a service`
     }
     return null
   }

@@ -179,14 +179,17 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const log = this.logOf(partition)
     const originals = this.retry === null ? raw : raw.map((record) => this.retry!.original(record))
     const typedTopic = this.#typedTopics.get(originals[0]!.topic)
-    const redriveError = this.retry?.validateRedriven(raw[0]!) ?? null
-    if (typedTopic === undefined && redriveError === null)
+    const originError =
+      this.retry?.validateRedriven(raw[0]!) ??
+      (typedTopic === undefined ? this.retry?.validateUntyped(raw[0]!) : null) ??
+      null
+    if (typedTopic === undefined && originError === null)
       return new Batch<R>(partition, log, raw, originals as readonly unknown[] as R[])
     const { version } = partition
     let result =
-      redriveError === null
+      originError === null
         ? deserialize(typedTopic!, originals, this.#registry, this.spans.decrypted.observer)
-        : { records: [], error: redriveError }
+        : { records: [], error: originError }
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }
     if (partition.version === version) {
@@ -208,6 +211,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     if (this.retry === null || cause === 'setup') throw error
     // An outage affects every record, so moving on would drain the topic into the dead letter topic.
     if (cause === 'outage') {
+      partition.hasSerdeOutage = true
       const reason = this.spans.decrypted.redact(error.topic ?? partition.topic, error).message
       this.#logger.log('warn', 'a record cannot be read yet; retrying', { topic: partition.topic, reason })
       if (!this.#stopped) this.#postpone(partition, this.#clock.now() + OUTAGE_BACKOFF_MS)

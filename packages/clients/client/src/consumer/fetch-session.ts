@@ -163,6 +163,10 @@ export class FetchSession {
     return true
   }
 
+  get isIncremental(): boolean {
+    return this.#epoch > 0
+  }
+
   /**
    * Starts a new session with the next request. Call after an error, which leaves the broker's session state unknown.
    */

@@ -94,6 +94,11 @@ export class Fetcher {
     return this.#ready.size > 0
   }
 
+  /** The fatal error that the application has not received yet. */
+  get pendingError(): Error | null {
+    return this.#error
+  }
+
   /** The session with the broker that the partition was last fetched from. */
   sessionOf(partition: AssignedPartition): FetchSession | undefined {
     return this.#brokerStates.get(partition.sourceId)?.session
@@ -347,9 +352,13 @@ export class Fetcher {
       })
       if (this.#closed) return
       this.responseTimes.record(session.requestedAt, response.throttleTimeMs)
+      const wasIncremental = session.isIncremental
       if (session.accept(response)) {
         session.respondedAt = clock.monotonic()
         this.#handleResponse(response, session)
+      } else if (!wasIncremental) {
+        // A new session is the remedy for an expired one, so this error would repeat without a backoff.
+        this.#handleFetchError(brokerError(response.errorCode, null, { request: 'Fetch' }), session)
       }
     } catch (error) {
       if (this.#closed) return
@@ -505,7 +514,8 @@ export class Fetcher {
   async #resolveOffsets(partitions: readonly AssignedPartition[]): Promise<void> {
     this.#isResolvingOffsets = true
     try {
-      await resolveOffsets(this.#engine, partitions, this.#settings)
+      const failed = await resolveOffsets(this.#engine, partitions, this.#settings)
+      if (!this.#closed) for (const partition of failed) this.#retryLater(partition)
     } catch (error) {
       if (this.#closed) return
       if (isOutage(error)) for (const partition of partitions) this.#retryLater(partition)

@@ -130,6 +130,20 @@ export class RetryPolicy {
     return new KafkaError('INVALID_RECORD', `it names the topic "${topic}", which this group does not read`)
   }
 
+  /**
+   * Call for a record whose original topic has no serde. Returns an error if the handler only expects typed records,
+   * which happens when a topic was removed from the subscription while its records were waiting for a retry.
+   */
+  validateUntyped(raw: ConsumerRecord): KafkaError | null {
+    if (!this.owns(raw.topic) || this.subscription.length === 0) return null
+    if (this.subscription.some((one) => typeof one === 'string' || one instanceof RegExp)) return null
+    const { topic } = this.original(raw)
+    const message =
+      `a record in "${raw.topic}" comes from the topic "${topic}", for which this consumer has no serde. ` +
+      'Subscribe to that topic until its retries are done'
+    return new KafkaError('INVALID_RECORD', message, { topic })
+  }
+
   /** Processes a record. After the last failed attempt, moves it to another topic, or throws if there is none. */
   async process<R extends ConsumerRecord<unknown, unknown>>(
     raw: ConsumerRecord,

@@ -8,12 +8,15 @@ import { type FetchSettings, resetOf, type StartOffset } from './options.ts'
 const LATEST = -1n
 const EARLIEST = -2n
 
-/** Finds the offsets for `earliest`, `latest` and times, and sets the partitions to them. */
+/**
+ * Finds the offsets for `earliest`, `latest` and times, and sets the partitions to them. Returns the partitions that
+ * failed with a retriable error.
+ */
 export async function resolveOffsets(
   engine: Engine,
   partitions: readonly AssignedPartition[],
   settings: FetchSettings,
-): Promise<void> {
+): Promise<AssignedPartition[]> {
   const requested = partitions.map((assigned) => {
     const { topic, partition, version } = assigned
     return { assigned, topic, partition, version, timestamp: timestampOf(assigned, settings) }
@@ -27,12 +30,15 @@ export async function resolveOffsets(
     settings.isolationLevel,
   )
   const endOf = new Map(atEnd.map((one, i) => [one, ends[i]!]))
+  const failed: AssignedPartition[] = []
   for (const [i, one] of requested.entries()) {
     const result = endOf.get(one) ?? found[i]!
     if (one.assigned.version !== one.version) continue
     if (isFound(result)) seekToResolved(engine, one.assigned, result.offset)
-    else if (!result.retriable) throw result
+    else if (result.retriable) failed.push(one.assigned)
+    else throw result
   }
+  return failed
 }
 
 function seekToResolved(engine: Engine, assigned: AssignedPartition, to: number): void {

@@ -94,3 +94,27 @@ it('deserializes an added typed topic, and cannot be mixed with assign', async (
   })
   expect(() => consumer.assign([])).toThrow('either `subscribe` or `assign`')
 })
+
+it('never passes the pending retry of a removed typed topic to the handler as bytes', async () => {
+  const { server, kafka } = await startClient()
+  const typed = (name: string) => topic(name, { value: json<number>() })
+  const retry = { delaysMs: [1], deadLetterTopic: 'dead' }
+  const options = { ...GROUP, autoOffsetReset: 'earliest', retry } as const
+  await kafka.producer().send(typed('orders'), { value: 1 })
+  const before = kafka.consumer({ ...options, topics: [typed('orders')] })
+  await before.run(() => {
+    before.stop()
+    throw new Error('no database')
+  })
+  await before.close()
+  const values: unknown[] = []
+  void kafka.consumer({ ...options, topics: [typed('refunds')] }).run(({ value }) => values.push(value))
+  expect(await server.waitForRecords('dead')).toHaveLength(1)
+  expect(values).toEqual([])
+})
+
+it('delivers bytes once a typed topic is replaced by its name', async () => {
+  const consumer = (await start()).consumer({ topics: [topic('a', { value: json() })], autoOffsetReset: 'earliest' })
+  await consumer.subscribe(['a'])
+  expect((await consumer[Symbol.asyncIterator]().next()).value?.value).toBeInstanceOf(Buffer)
+})

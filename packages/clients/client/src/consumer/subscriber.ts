@@ -16,6 +16,7 @@ interface SubscriberHost {
   readonly allowAutoTopicCreation: boolean
   addPartition(topic: string, partition: number, start: StartOffset | 'reset'): void
   registerTypedTopic(topic: Subscription): void
+  forgetTypedTopic(name: string): void
 }
 
 const RESOLVED = Promise.resolve()
@@ -63,6 +64,8 @@ export class Subscriber {
       if (added.length > 0) await engine.refresh(added)
       if (feed.stopped) throw new KafkaError('CLOSED', 'this consumer was stopped')
       this.#topics = topics
+      // Removed topics keep their serdes, because their records may still be waiting in a retry topic.
+      for (const name of names) this.#host.forgetTypedTopic(name)
       for (const topic of topics) this.#host.registerTypedTopic(topic)
       if (feed.retry !== null) feed.retry.subscription = topics
       if (group !== null) return group.subscribe(names, added)

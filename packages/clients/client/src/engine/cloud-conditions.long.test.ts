@@ -71,6 +71,26 @@ it.each([3, 2])('connects to a server that resets ApiVersions above version %i',
   })
 })
 
+it('continues transactions when chance resets hide the features of a broker from one connection', async () => {
+  const clients = new Set<Socket>()
+  let resetsLeft = 0
+  const world = await behindProxy(nodeWorld({ logger: silentLogger }), (_, client) => {
+    clients.add(client)
+    const resets = resetsLeft-- > 0
+    if (resets) client.resetAndDestroy()
+    return !resets
+  })
+  const { kafka } = await startClient({ world })
+  const producer = kafka.producer({ transactionalId: 't' })
+  for (const [index, resets] of [0, 2, 0].entries()) {
+    for (const client of clients) client.destroy()
+    await eventually(() => kafka.metrics()['connection-count']).toBe(0)
+    resetsLeft = resets
+    const { offset } = await producer.transact((transaction) => transaction.send('orders', { value: 'a' }))
+    expect(offset).toBe(2 * index)
+  }
+})
+
 it('retries a socket factory that throws or hangs, and destroys the abandoned socket', async () => {
   const abandoned = new Socket()
   const factory = vi

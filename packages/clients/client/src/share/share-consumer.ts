@@ -47,7 +47,7 @@ export type SharedRecord<R> = R & {
 export interface ShareRunOptions<R> {
   /**
    * Processes a record. Without a result, the record is accepted. If the function throws, the record is released.
-   * A `NonRetriableError` rejects it.
+   * A `NonRetriableError` rejects it. An unknown string releases the record, and `run` rejects with INVALID_ARGUMENT.
    */
   // biome-ignore lint/suspicious/noConfusingVoidType: most functions return nothing
   readonly eachRecord: (record: SharedRecord<R>) => Promise<AcknowledgeType | void> | AcknowledgeType | void
@@ -185,8 +185,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       const verdict = await (span === null
         ? eachRecord(delivered)
         : span.adopt(delivered).around(() => eachRecord(delivered)))
-      // An arrow function often returns an unrelated value, such as the result of a query.
-      acknowledge(verdict === 'release' || verdict === 'reject' ? Acknowledge[verdict] : Acknowledge.accept)
+      acknowledge(Acknowledge[this.#acknowledgeTypeOf(verdict)])
     } catch (error) {
       span?.fail(error)
       const { topic, partition, offset } = record
@@ -200,6 +199,17 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       })
       acknowledge(isNonRetriable(error) ? Acknowledge.reject : Acknowledge.release)
     }
+  }
+
+  #acknowledgeTypeOf(result: unknown): AcknowledgeType {
+    // An arrow function often returns an unrelated value, such as the result of a query.
+    if (typeof result !== 'string') return 'accept'
+    if (result === 'accept' || result === 'release' || result === 'reject') return result
+    // Accepting a misspelled `release` would lose the record. The string is not quoted, as it may be record data.
+    const message =
+      "`eachRecord` returned a string other than 'accept', 'release' or 'reject'. To accept a record, return nothing"
+    this.#fail(new KafkaError('INVALID_ARGUMENT', message))
+    return 'release'
   }
 
   /** A release counts toward the delivery limit, so a failure that affects every record must not release them all. */
