@@ -207,7 +207,8 @@ function saslOptions(own: SaslOptions, credentials: Credentials): SaslOptions {
 }
 
 /** Removes the service's identity, with which any caller could register schemas and delete subjects. */
-export function registryForCallers({ authentication: _, ...registry }: RegistryOptions): RegistryOptions {
+export function registryForCallers(own: RegistryOptions): RegistryOptions {
+  const { authentication: _, ...registry } = own
   if (registry.tls === undefined) return registry
   const { cert: _cert, key: _key, pfx: _pfx, ...tls } = registry.tls
   return { ...registry, tls }
