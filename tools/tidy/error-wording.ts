@@ -17,6 +17,7 @@ const CONNECT = 'packages/services/connect/src'
 /** Files that may inspect a message, with the reason. */
 const exempt: Readonly<Record<string, string>> = {
   'packages/app/project/src/plan/topics.ts': "Kafka's protocol names an invalid config only in the error message",
+  'packages/clients/client/src/credentials/client-credentials.ts': 'HTTPS requests report TLS alerts as EPROTO',
   'packages/cluster/dispatch/src/sasl/scram.ts': 'parses SCRAM messages, not errors',
   'packages/core/io-node/src/config-providers.ts': 'searches for secrets to redact, whatever the wording',
   'packages/core/protocol/src/compression/zlib.ts': 'zlib has one code for a bad header and for corrupt data',

@@ -31,6 +31,8 @@ const TOKEN_SYNTAX = /^[!-~]+$/
 const STANDARD_ERROR =
   /^(?:invalid_(?:request|client|grant|scope|target)|unauthorized_client|unsupported_grant_type|access_denied|temporarily_unavailable)$/
 const TLS_FAILURE = /CERT|^UNABLE_TO_|^ERR_SSL_|^EPROTO$/
+/** An overloaded or restarting server. Node reports the alert only in the message. */
+const TRANSIENT_TLS_FAILURE = /alert internal error|unexpected eof/
 
 /**
  * Returns the `sasl` option for OAUTHBEARER with client credentials (KIP-768). All clients that use the result share
@@ -90,8 +92,8 @@ async function post(options: ClientCredentialsOptions): Promise<{ status: number
 }
 
 function requestError(endpoint: string, error: Error): Error {
-  const { code = 'no valid response' } = (error.cause ?? error) as { readonly code?: string }
-  if (TLS_FAILURE.test(code)) {
+  const { code = 'no valid response', message } = (error.cause ?? error) as Error & { readonly code?: string }
+  if (TLS_FAILURE.test(code) && !TRANSIENT_TLS_FAILURE.test(message)) {
     const advice = 'If it uses a private certificate authority, add that to the trusted certificates.'
     return permanentTokenError(`the TLS handshake with ${endpoint} failed (${code}). ${advice}`)
   }

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { inspect } from 'node:util'
 import type { Clock } from '@ottla/base'
@@ -70,6 +70,19 @@ describe('the token cache', () => {
     await expect(logIn()).rejects.toThrow('revoked')
     expect(await tokenAt(20_000)).toBe('at 20000')
   })
+})
+
+it.each([
+  ['internal_error', 80, true],
+  ['handshake_failure', 40, false],
+])('classifies the TLS alert %s from a token endpoint', async (_, alert, retriable) => {
+  const record = Buffer.of(0x15, 3, 3, 0, 2, 2, alert)
+  const server = createTcpServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(record)))
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void server.close())
+  const tokenEndpointUrl = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const sasl = oauthClientCredentials({ tokenEndpointUrl, clientId: 'billing', clientSecret: SECRET })
+  await expect(sasl.token()).rejects.toMatchObject({ retriable })
 })
 
 describe('client credentials', () => {
