@@ -80,6 +80,22 @@ describe('health', () => {
     }
   })
 
+  it('reports a consumer as stalled from the end of its loop until it reads again', async () => {
+    const { kafka } = await startClient()
+    await kafka.producer().send('orders', { value: 'a' })
+    const consumer = kafka.consumer({ groupId: 'g', topics: ['orders'], autoOffsetReset: 'earliest' })
+    for await (const _ of consumer) {
+      await eventually(() => consumer.health().state).toBe('running')
+      break
+    }
+    expect(consumer.health().state).toBe('stalled')
+    const running = consumer.run(() => {})
+    await eventually(() => consumer.health().state).toBe('running')
+    consumer.stop()
+    await running
+    expect(consumer.health().state).toBe('stopped')
+  })
+
   it('reports a consumer as stalled while its deserializer waits for a service', async () => {
     const { kafka } = await startClient()
     await kafka.producer().send('orders', { value: 'a' })

@@ -36,7 +36,8 @@ export interface ConsumerHealth {
    * - `idle`: the application has not asked for records yet.
    * - `joining`: the consumer is starting, rebalancing, or looking for its group coordinator.
    * - `running`: it is working normally, possibly without any partitions.
-   * - `stalled`: a partition cannot be fetched or deserialized, or a handler has exceeded `maxPollIntervalMs`.
+   * - `stalled`: a partition cannot be fetched or deserialized, a handler has exceeded `maxPollIntervalMs`, or the body
+   *   of a `for await` loop has left it with `break` or an exception.
    * - `failed`: `run` or a loop has ended or is about to end with an error, and has not been started again.
    * - `stopped`: the application has stopped it.
    */

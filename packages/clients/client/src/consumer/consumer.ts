@@ -3,7 +3,7 @@ import { onRejection } from '../callbacks.ts'
 import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
-import { KafkaError, toError } from '../errors.ts'
+import { isOutage, KafkaError, toError } from '../errors.ts'
 import type { ConsumerHealth } from '../health.ts'
 import type { ConsumerMetrics } from '../metrics.ts'
 import { RUN_OPTIONS, TOPICS } from '../option-names.ts'
@@ -58,6 +58,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   #isRunning = false
   /** True once the application has asked for records. */
   #isConsuming = false
+  /** The number of runs and loops in progress. */
+  #readers = 0
   /** The error that ended the last run or loop. */
   #failure: Error | null = null
 
@@ -266,6 +268,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   #stallReason(): string | null {
+    if (this.#readers === 0) return 'a loop has ended with `break` or an exception, but its consumer is still open'
     if (this.#group?.hasPollTimedOut === true) return 'a handler has exceeded `maxPollIntervalMs`'
     const cutoff = fetchCutoff(this.#settings, this.#engine.world.clock.monotonic())
     for (const assigned of this.#fetcher.partitions.values()) {
@@ -337,12 +340,15 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (options.eachBatch !== undefined && this.#feed.retry !== null) {
       throw new KafkaError('INVALID_ARGUMENT', '`retry` only works with single records: use `eachRecord`')
     }
+    this.#readers++
     try {
       await this.#ensureStarted()
       this.#isRunning = true
       await run(this.#feed, options)
     } catch (error) {
       this.#fail(error)
+    } finally {
+      this.#readers--
     }
   }
 
@@ -359,6 +365,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       this.#feed,
       () => this.#ensureStarted(),
       (error) => this.#fail(error),
+      (isActive) => (this.#readers += isActive ? 1 : -1),
     )
   }
 
@@ -406,7 +413,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   #ensureStarted(): Promise<void> {
     this.#isConsuming = true
     this.#failure = null
-    return this.#subscriber.start()
+    return this.#subscriber.start().catch((error: unknown) => {
+      // Closing the client interrupts the requests of a consumer that is still starting.
+      const isInterrupted = isOutage(error) || (error instanceof KafkaError && error.code === 'CLOSED')
+      if (this.#closing === null || !isInterrupted) throw error
+    })
   }
 
   #requireGroup(): GroupSession {

@@ -11,13 +11,21 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
   readonly #feed: Feed<R>
   readonly #begin: () => Promise<void>
   readonly #onError: (error: unknown) => never
+  readonly #onActiveChange: (isActive: boolean) => void
+  #isActive = false
   #batch: Batch<R> | null = null
   #nextIndex = 0
   /** The span of the current record. */
   #span: OpenSpan | null = null
 
   /** Calls `begin` before it delivers the first record. */
-  constructor(feed: Feed<R>, begin: () => Promise<void>, onError: (error: unknown) => never) {
+  constructor(
+    feed: Feed<R>,
+    begin: () => Promise<void>,
+    onError: (error: unknown) => never,
+    onActiveChange: (isActive: boolean) => void,
+  ) {
+    this.#onActiveChange = onActiveChange
     this.#onError = onError
     this.#feed = feed
     this.#begin = begin
@@ -36,11 +44,16 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
         return Promise.resolve(this.#deliver(batch))
       }
     }
-    return this.#nextFromNewBatch().catch(this.#onError)
+    this.#setActive(true)
+    return this.#nextFromNewBatch().catch((error: unknown) => {
+      this.#setActive(false)
+      return this.#onError(error)
+    })
   }
 
   return(): Promise<IteratorResult<R, undefined>> {
     this.#release()
+    this.#setActive(false)
     return Promise.resolve({ done: true, value: undefined })
   }
 
@@ -61,6 +74,12 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     const value = batch.records[this.#nextIndex++]!
     this.#span = this.#feed.spans.process(value)
     return { done: false, value }
+  }
+
+  #setActive(isActive: boolean): void {
+    if (isActive === this.#isActive) return
+    this.#isActive = isActive
+    this.#onActiveChange(isActive)
   }
 
   #release(): void {

@@ -154,6 +154,21 @@ describe.each(Object.entries({ throws, rejects, hangs }))('a provider that %s', 
   })
 })
 
+it.each([{}, { groupId: 'g' }])(
+  'ends a run normally if the client closes before it has connected: %o',
+  async (group) => {
+    const token = vi.fn(hangs)
+    const { kafka } = await startClient({ sasl: { mechanism: 'oauthbearer', token } }, { config: OAUTH })
+    const outcome = kafka
+      .consumer({ ...group, topics: ['orders'] })
+      .run(() => {})
+      .catch(String)
+    await eventually(() => token.mock.calls.length).toBe(1)
+    await kafka.close()
+    expect(await outcome).toBeUndefined()
+  },
+)
+
 describe('credentials', () => {
   const startWith = (token: () => BearerToken, options = {}, config = {}) =>
     startClient({ sasl: { mechanism: 'oauthbearer', token }, ...options }, { config: { ...OAUTH, ...config } })
