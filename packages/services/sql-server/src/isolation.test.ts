@@ -1,6 +1,8 @@
-import { type Acl, topic } from '@ottla/client'
+import { type Acl, Kafka, topic } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { bearer, SECURED_WITH_OAUTH } from '@ottla/host/test-support'
+import { ServiceLogin } from '@ottla/host/login'
+import { startRegistry, startSql } from '@ottla/host/services'
+import { bearer, openForTest, SECURED_WITH_OAUTH, startCluster } from '@ottla/host/test-support'
 import { RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { Catalog, parse, Query } from '@ottla/sql'
@@ -29,6 +31,23 @@ async function withBob(permissions: readonly string[], config: typeof SECURED = 
     bob: clientOf(setup.first, 'bob'),
     registry: new RegistryClient(setup.cluster.registryUrl),
   }
+}
+
+/** Unlike the registry of `startKafka`, this one applies the ACLs. */
+async function withSecuredRegistry() {
+  const { kafka, serviceOptions } = await startCluster({ config: SECURED })
+  const { host, cluster } = serviceOptions
+  const { acls, topics } = kafka.admin()
+  await topics.create(['payments', 'scratch'].map((name) => ({ name })))
+  await acls.create([
+    { principal: 'User:bob', operation: 'read', resource: 'topic', name: 'scratch' },
+    { principal: 'User:bob', operation: 'write', resource: 'topic', name: 'payments' },
+  ])
+  const login = await ServiceLogin.for(cluster, '_schemas')
+  const { url } = await openForTest(startRegistry({ host, port: 0, connect: async () => new Kafka(cluster), login }))
+  const server = await openForTest(startSql({ ...serviceOptions, registry: url }))
+  const registry = new RegistryClient(url.replace('//', '//admin:secret@'))
+  return { kafka, registry, sql: clientOf(server, 'admin'), bob: clientOf(server, 'bob') }
 }
 
 describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
@@ -135,6 +154,31 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     await acls.delete(aclOf('read orders'))
     await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('READ for the topic orders')
   })
+
+  it.each([false, true])(
+    'a query registers no schema as the server (its version is deleted: %s)',
+    async (isDeleted) => {
+      const { sql, bob, kafka, registry } = await withSecuredRegistry()
+      const register = async (...fields: object[]): Promise<unknown> =>
+        await registry.register('payments-value', 'AVRO', JSON.stringify({ type: 'record', name: 'P', fields }), true)
+      const versions = '/subjects/payments-value/versions'
+      await registry.call('PUT', '/config/payments-value', { compatibility: 'NONE' })
+      await register({ name: 'text', type: 'string' })
+      await bob.execute(declare('own', 'scratch') + declare('pay', 'payments').replace('json', 'avro'))
+      await bob.execute('insert into pay select * from own')
+      // Only the owner may register a version without this tag.
+      await register({ name: 'card', type: 'string', 'confluent:tags': ['PII'] })
+      await expect(bob.execute("insert into pay values ('a')")).rejects.toThrow('403')
+      if (isDeleted) for (const query of ['', '?permanent=true']) await registry.call('DELETE', `${versions}/1${query}`)
+      await kafka.producer().send('scratch', { value: '{"text":"a"}' })
+      if (isDeleted) {
+        await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('no version of payments-value')
+        await register({ name: 'text', type: ['null', 'string'] })
+      }
+      await expect.poll(() => rowsOf(sql, 'select * from pay', UNMASK), SOON).toEqual([{ TEXT: 'a' }])
+      expect(await registry.call('GET', versions)).toHaveLength(2)
+    },
+  )
 
   it('a persistent query skips records that name an unknown or foreign schema', async () => {
     const { sql, kafka, registry } = await withBob([])

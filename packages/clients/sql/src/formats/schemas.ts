@@ -74,12 +74,14 @@ async function writerSchema(
   subject: string,
   encoding: Encoding,
   type: SqlType,
+  autoRegister: boolean,
 ): Promise<Pick<RegisteredSchema, 'id' | 'known'>> {
   if (encoding.schemaId === undefined) {
     const latest = await latestSchema(registry, subject, encoding)
-    if (latest === null || !canWriteWith(latest, type))
-      return await writerVersion(registry, subject, generateSchema(type, encoding), true)
-    return { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
+    const fits = latest !== null && canWriteWith(latest, type)
+    if (!fits && autoRegister) return await writerVersion(registry, subject, generateSchema(type, encoding), true)
+    const id = fits ? latest.id : await earlierSchemaId(registry, subject, encoding, type)
+    return { id, known: await schemaForWriter(registry, subject, id) }
   }
   const pinned = await pinnedSchema(registry, subject, encoding)
   const { id } = pinned
@@ -91,7 +93,24 @@ async function writerSchema(
   const known = await schemaForWriter(registry, subject, id)
   return (await registry.isVersionOf(subject, known))
     ? { id, known }
-    : await writerVersion(registry, subject, known, true)
+    : await writerVersion(registry, subject, known, autoRegister)
+}
+
+/** The version that was generated for these columns, or else the newest one that can store them. */
+async function earlierSchemaId(
+  registry: RegistryClient,
+  subject: string,
+  encoding: Encoding,
+  type: SqlType,
+): Promise<number> {
+  const generated = await registry.find(subject, generateSchema(type, encoding), true)
+  if (generated !== null) return generated.id
+  for (const id of (await registry.idsOf(subject)).toReversed()) {
+    const known = await registry.byId(id, subject)
+    if (known.schemaType !== SCHEMA_TYPES[encoding.format]) continue
+    if (canWriteWith({ id, known, type: typeOfSchema(selectRoot(known, encoding)) }, type)) return id
+  }
+  throw new SqlError(`no version of ${subject} can store ${typeText(type)}. Register one, or create the query again`)
 }
 
 function missingField({ schema }: KnownSchema, type: SqlType): string | undefined {
@@ -106,18 +125,25 @@ function generateSchema(type: SqlType, encoding: Encoding): KnownSchema {
   return { schemaType, schema: formats[schemaType]!.parse(schemaText(type, encoding), []) }
 }
 
+interface WriteTarget {
+  readonly topic: string
+  readonly part: 'key' | 'value'
+  /** If false, an earlier version takes the place of a new registration. */
+  readonly autoRegister: boolean
+}
+
 /**
  * Writes with the pinned schema, or with the latest one if that has all columns, or else registers one. The rules of
  * the subject apply. Rejects with SchemaError.
  */
 export async function schemaWriter(
   registry: RegistryClient,
-  destination: { readonly topic: string; readonly part: 'key' | 'value' },
+  { autoRegister, ...destination }: WriteTarget,
   encoding: Encoding,
   type: SqlType,
 ): Promise<(value: Value) => Promise<Buffer>> {
   const subject = `${destination.topic}-${destination.part}`
-  const { id, known } = await writerSchema(registry, subject, encoding, type)
+  const { id, known } = await writerSchema(registry, subject, encoding, type, autoRegister)
   const { path, ...target } = selectRoot(known, encoding)
   const [{ schema }, names] = [known, typeOfSchema(target)]
   const encode = (value: Value): Buffer => {

@@ -22,12 +22,12 @@ export interface EncodedRecord {
 /** `id` is the result's record key within the topology. Fails with SqlError or SchemaError. */
 export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Awaitable<EncodedRecord>
 
-/** Registers the schemas that the source needs. Rejects with SchemaError. */
-export async function writerFor(source: Source, registry: RegistryClient): Promise<Writer> {
+/** With `autoRegister`, registers the schemas that the source needs. Rejects with SchemaError. */
+export async function writerFor(source: Source, registry: RegistryClient, autoRegister = true): Promise<Writer> {
   const [keys, values] = [keyColumns(source), valueColumns(source)]
   const { topic } = source
-  const encodeKey = await encoder(source.key, keys, registry, { topic, part: 'key' })
-  const encodeValue = await encoder(source.value, values, registry, { topic, part: 'value' })
+  const encodeKey = await encoder(source.key, keys, registry, { topic, part: 'key', autoRegister })
+  const encodeValue = await encoder(source.value, values, registry, { topic, part: 'value', autoRegister })
   const keyOfResult = (
     { key, id, window }: Omit<Result, 'order'>,
     topologyKey?: string | null,

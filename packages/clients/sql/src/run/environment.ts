@@ -17,6 +17,8 @@ export interface Environment {
   readonly producer?: Producer
   /** Contacted only for formats and records with a schema. */
   readonly registry: RegistryClient
+  /** Whether a running query may register schemas. Disable it if `registry` is not its author's. Default: true. */
+  readonly autoRegister?: boolean
   /** The start position for streams if the query specifies none. Default: `beginning`. */
   readonly start?: Start | undefined
   /** Shows and copies classified fields, if the user has the permission. */

@@ -117,7 +117,7 @@ function sinkEncoder(
   checkRetention: (timestamp: number) => void,
 ): Processor<string, Result, Buffer, Buffer> {
   let write: Writer = async (result, id) => {
-    write = await writerFor(sink, environment.registry)
+    write = await writerFor(sink, environment.registry, environment.autoRegister)
     return await write(result, id)
   }
   const columns = valueColumns(sink)

@@ -145,9 +145,11 @@ class Runner {
     // Kept short, because a dead server's open transaction blocks consumers of the results.
     const transactionTimeoutMs = sessionTimeoutMs + (query.commitIntervalMs ?? 0)
     await peers.announce()
+    // The server's registry login may change contracts that the author may not.
+    const autoRegister = this.#options.log.queryEntries.get(query.id)?.author === ''
     const running = await RunningQuery.open(
       query,
-      { ...environment(), onProblem, cpu, currentCatalog: () => this.#options.log.catalog },
+      { ...environment(), onProblem, cpu, autoRegister, currentCatalog: () => this.#options.log.catalog },
       {
         sessionTimeoutMs,
         transactionTimeoutMs,
