@@ -37,7 +37,7 @@ it('warns in the response if a join depends on the timing of another query', asy
     `create stream dated ${join}; set 'ottla.table.join' = 'current'; create stream latest ${join}`,
   )
   expect(responses.map(({ warnings }) => warnings)).toEqual([
-    [{ message: expect.stringContaining('history of SALES') }],
+    [{ message: expect.stringContaining('history of SALES') as string }],
     [],
   ])
 }, 60_000)

@@ -180,6 +180,35 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     },
   )
 
+  it.each([
+    ['bob', 'hidden-value', 'id', []],
+    ['bob', 'hidden-value', 'guid', []],
+    ['bob', 'com.example.P', 'id', []],
+    ['bob', 'scratch-value', 'guid', [{ TEXT: 'SYMBOL' }]],
+    ['bob', 'payments-value', 'id', [{ TEXT: 'SYMBOL' }]],
+    ['admin', 'com.example.P', 'id', [{ TEXT: 'SYMBOL' }]],
+  ])('a query of %s uses only schemas that its author may read: %s by %s', async (author, subject, by, rows) => {
+    const { sql, bob, kafka, registry } = await withSecuredRegistry()
+    await kafka.admin().acls.create({ principal: 'User:bob', operation: 'all', resource: 'topic', name: 'COPY' })
+    await (author === 'bob' ? bob : sql).execute(
+      `${declare('input', 'scratch')} create stream copy as select * from input`,
+    )
+    const fields = [{ name: 'text', type: { type: 'enum', name: 'E', symbols: ['SYMBOL'] } }]
+    const { id, guid } = await registry.register(
+      subject,
+      'AVRO',
+      JSON.stringify({ type: 'record', name: 'P', fields }),
+      true,
+    )
+    const headers = { __value_schema_id: Buffer.from(`01${String(guid).replaceAll('-', '')}`, 'hex') }
+    await kafka
+      .producer()
+      .send('scratch', by === 'id' ? { value: Buffer.of(0, 0, 0, 0, id, 0) } : { value: Buffer.of(0), headers })
+    await sql.caughtUp()
+    expect(await rowsOf(sql, 'select * from copy')).toEqual(rows)
+    expect((await queriesOf(sql))[0]!.skippedRecords).toBe(1 - rows.length)
+  })
+
   it('a persistent query skips records that name an unknown or foreign schema', async () => {
     const { sql, kafka, registry } = await withBob([])
     const schema = JSON.stringify({ type: 'record', name: 'P', fields: [{ name: 'text', type: 'string' }] })

@@ -44,6 +44,12 @@ const MAX_FAILURES = 10_000
 const REFUSAL_TTL_MS = 5000
 const MIN_OUTAGE_TTL_MS = 1000
 
+interface DecoderOptions {
+  readonly isRegistryOptional?: boolean
+  /** Called before a schema is first used. A rejection counts as a failed lookup. */
+  readonly authorize?: (name: SchemaPayload['frame']['schema']) => Promise<void>
+}
+
 /**
  * Decodes keys and values of topics whose format nobody has declared. It takes what `detectSchema` has found, and
  * decides for each record. Failed lookups are cached only briefly.
@@ -52,6 +58,7 @@ export class RecordDecoder {
   readonly #registry: RegistryClient
   readonly #clock: Pick<Clock, 'monotonic'>
   readonly #isRegistryOptional: boolean
+  readonly #authorize: DecoderOptions['authorize']
   readonly #schemas = new Map<string, KnownSchema>()
   readonly #failures = new LruCache<string, Lookup>({ maxSize: MAX_FAILURES })
   /** Applies to all ids. Otherwise every binary key would wait for its own timeout. */
@@ -62,10 +69,11 @@ export class RecordDecoder {
   constructor(
     registry: RegistryClient,
     clock: Pick<Clock, 'monotonic'>,
-    { isRegistryOptional = true }: { readonly isRegistryOptional?: boolean } = {},
+    { isRegistryOptional = true, authorize }: DecoderOptions = {},
   ) {
     this.#registry = registry
     this.#clock = clock
+    this.#authorize = authorize
     this.#isRegistryOptional = isRegistryOptional
   }
 
@@ -166,6 +174,7 @@ export class RecordDecoder {
     const startedAt = this.#clock.monotonic()
     try {
       const known = await this.#registry.schema(frame.schema)
+      await this.#authorize?.(frame.schema)
       this.#hasLoadedSchema = true
       return { result: known, expiresAt: Infinity }
     } catch (error) {

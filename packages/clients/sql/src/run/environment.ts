@@ -19,6 +19,8 @@ export interface Environment {
   readonly registry: RegistryClient
   /** Whether a running query may register schemas. Disable it if `registry` is not its author's. Default: true. */
   readonly autoRegister?: boolean
+  /** If set, records may name only the schemas of these subjects. */
+  readonly mayReadSubject?: ((subject: string) => Promise<boolean>) | undefined
   /** The start position for streams if the query specifies none. Default: `beginning`. */
   readonly start?: Start | undefined
   /** Shows and copies classified fields, if the user has the permission. */

@@ -5,6 +5,7 @@ import { SqlError } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
 import type { Environment } from './environment.ts'
 import { type MaskLookup, type ReaderOptions, RecordReader } from './records.ts'
+import { authorizeSchema } from './schema-access.ts'
 
 /** A running query checks the permission to unmask again after this time. */
 const UNMASK_LEASE_MS = 5000
@@ -67,8 +68,11 @@ function lookupsFor({ kafka, registry }: Environment): Pick<ReaderOptions, 'regi
   return { registry, sampleTopic: (topic) => sampleTopic(kafka.engine, topic) }
 }
 
-function decoderFor({ kafka, registry }: Environment): RecordDecoder {
-  return new RecordDecoder(registry, kafka.engine.world.clock)
+function decoderFor(environment: Environment): RecordDecoder {
+  const { kafka, registry } = environment
+  return new RecordDecoder(registry, kafka.engine.world.clock, {
+    authorize: (name) => authorizeSchema(name, environment),
+  })
 }
 
 async function masksFor({ kafka: { engine }, registry }: Environment): Promise<MaskLookup> {

@@ -3,7 +3,7 @@
  * on the author's behalf later. Instead, it records which ACLs applied when a broker authorized the author, and watches
  * for changes that could revoke the permission.
  */
-import { type ControlResources, UNMASK_PREFIX } from '@ottla/base/system-topics'
+import { type ControlResources, SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { type Acl, type Kafka, KafkaError } from '@ottla/client'
 import { bindingOf, fetchControlResources, fetchSecurityContext, mayAlterCluster } from '@ottla/client/internal'
 import {
@@ -164,4 +164,13 @@ export function findRevoked(grants: readonly Grant[], acls: Acls): string | null
   if (revoked === undefined) return null
   const operation = revoked.operation.toUpperCase().replace('-', '_')
   return `its author no longer has the permission ${operation} for the topic ${revoked.topic}. Grant it, or create the query again`
+}
+
+/** Follows the registry: READ or WRITE for a topic opens its subjects, and READ for `_schemas` opens all. */
+export function allowsSubject(acls: Acls, principal: string, subject: string): boolean {
+  const holds = (permission: Permission & Pick<Grant, 'isLiteral'>): boolean =>
+    !isRevoked({ ...permission, principal, allowedHosts: ['*'], deniedHosts: [] }, acls)
+  if (holds({ operation: 'read', topic: SCHEMAS_TOPIC, isLiteral: true })) return true
+  const topic = /^([\w.-]+)-(?:key|value)$/.exec(subject)?.[1]
+  return topic !== undefined && (holds({ operation: 'read', topic }) || holds({ operation: 'write', topic }))
 }

@@ -3,7 +3,7 @@ import type { Kafka } from '@ottla/client'
 import { fetchSecurityContext } from '@ottla/client/internal'
 import type { PersistentQuery } from '@ottla/sql'
 import { type CommandLog, type Entry } from '../statements/command-log.ts'
-import { type Acls, assumedGrants, findRevoked, listAcls } from './grants.ts'
+import { type Acls, allowsSubject, assumedGrants, findRevoked, listAcls } from './grants.ts'
 
 export const RECHECK_INTERVAL_MS = 2500
 const TIMEOUT_MS = 30_000
@@ -35,9 +35,7 @@ export class QueryAuthorizer {
     const entry = this.#log.queryEntries.get(query.id)
     if (entry === undefined) throw new Error('the query has been terminated')
     if (entry.author === '') return
-    const listing = this.#listings.getOrCompute(this.#log.catalog.version, () =>
-      fetchListing(this.#kafka, this.#mechanism),
-    )
+    const listing = this.#listing()
     let problem: string | null = 'the permissions of its author cannot be checked, because no broker responds'
     const checked = listing.then(
       (current) => (problem = findProblem(query, entry, current)),
@@ -45,6 +43,28 @@ export class QueryAuthorizer {
     )
     await settledWithin(this.#kafka.engine.world.clock, TIMEOUT_MS, checked)
     if (problem !== null) throw new Error(problem)
+  }
+
+  /** Returns `Environment.mayReadSubject` for a query, which reads the registry with the server's login. */
+  subjectFilter(query: PersistentQuery): ((subject: string) => Promise<boolean>) | undefined {
+    const entry = this.#log.queryEntries.get(query.id)
+    if (entry?.readsAllSubjects !== false) return undefined
+    const own = new Set(query.sources.flatMap(({ topic }) => [`${topic}-key`, `${topic}-value`]))
+    const grants = entry.grants ?? assumedGrants(query, entry.author.replace(/^user /, 'User:'))
+    return async (subject) => {
+      if (own.has(subject)) return true
+      const { acls, superUsers } = await this.#listing()
+      // Without an authorizer, or as an administrator without grants, the author can read `_schemas` directly.
+      if (acls === null) return true
+      return grants.every(
+        ({ principal, wasSuperUser }) =>
+          (superUsers?.includes(principal) ?? wasSuperUser) === true || allowsSubject(acls, principal, subject),
+      )
+    }
+  }
+
+  #listing(): Promise<Listing> {
+    return this.#listings.getOrCompute(this.#log.catalog.version, () => fetchListing(this.#kafka, this.#mechanism))
   }
 }
 

@@ -149,7 +149,14 @@ class Runner {
     const autoRegister = this.#options.log.queryEntries.get(query.id)?.author === ''
     const running = await RunningQuery.open(
       query,
-      { ...environment(), onProblem, cpu, autoRegister, currentCatalog: () => this.#options.log.catalog },
+      {
+        ...environment(),
+        onProblem,
+        cpu,
+        autoRegister,
+        mayReadSubject: authorizer.subjectFilter(query),
+        currentCatalog: () => this.#options.log.catalog,
+      },
       {
         sessionTimeoutMs,
         transactionTimeoutMs,

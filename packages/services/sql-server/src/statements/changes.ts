@@ -6,6 +6,7 @@ import {
   checkUnmask,
   commandOf,
   deleteTopic,
+  mayReadAllSubjects,
   type PersistentQuery,
   reportUnstableHistories,
   type Source,
@@ -24,7 +25,7 @@ import { Rights, topicsOf } from './rights.ts'
 
 const MAX_ATTEMPTS = 10
 
-type Authorization = Pick<Entry, 'grants' | 'shadows'>
+type Authorization = Pick<Entry, 'grants' | 'shadows' | 'readsAllSubjects'>
 
 export async function change(statement: Change, call: Call): Promise<EntityBody & Partial<Pick<Entity, 'warnings'>>> {
   const { log, runners, options, limits } = call.server
@@ -108,7 +109,12 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   if (started.some(({ applicationId }) => log.leftovers.has(applicationId)))
     throw new ServerError(50_300, 'the state of a previous run of this query is still being deleted. Try again soon')
   const [query] = started
-  return { shadows, grants: query && (await grantsFor(query, caller, server.options.kafka)) }
+  if (query === undefined) return { shadows }
+  return {
+    shadows,
+    grants: await grantsFor(query, caller, server.options.kafka),
+    readsAllSubjects: caller.id === '' || (await mayReadAllSubjects(call.environment.registry)),
+  }
 }
 
 function checkLimits(before: Catalog, after: Catalog, limits: Limits): void {
