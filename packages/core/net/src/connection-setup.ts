@@ -1,4 +1,5 @@
 import { ConnectFailedError, formatAddress, NetworkError, untilAborted } from '@ottla/base'
+import { ApiVersionsRequestType } from '@ottla/protocol'
 import {
   closedLocallyError,
   DEFAULT_REQUEST_TIMEOUT_MS,
@@ -25,6 +26,7 @@ export interface ConnectionSetupOptions extends PeerConnectionOptions {
 }
 
 const DEFAULT_CONNECT_TIMEOUT_MS = 10_000
+const FIRST_VERSION_WITH_FEATURES = 3
 
 /**
  * The steps that make a connection usable, run one at a time. Each has a deadline, because DNS, TLS and credential
@@ -45,12 +47,21 @@ export class ConnectionSetup {
   async open(): Promise<PeerConnection> {
     const { softwareName, softwareVersion, fallbackApiVersions = [] } = this.#options
     const remainingVersions = [...fallbackApiVersions]
+    let hasRetriedFeatures = false
     for (let version: number | undefined; ; version = remainingVersions.shift()) {
       const connection = await this.#connect()
       this.#negotiating = connection
       try {
         if (this.#closed) throw closedLocallyError()
         await connection.apiVersions(softwareName, softwareVersion, version)
+        // The resets may have come from a restart. Without its features, the broker would seem to lack KIP-890.
+        if (version !== undefined && !hasRetriedFeatures && omitsFeatures(connection, version)) {
+          hasRetriedFeatures = true
+          remainingVersions.unshift(FIRST_VERSION_WITH_FEATURES, version)
+          // Kafka's SASL listeners accept only one ApiVersions request before authentication.
+          connection.close()
+          continue
+        }
         return connection
       } catch (error) {
         connection.close()
@@ -109,4 +120,10 @@ export class ConnectionSetup {
       this.#currentStep = null
     }
   }
+}
+
+/** True if the peer advertises a version of ApiVersions that reports features, which `version` does not. */
+function omitsFeatures(connection: PeerConnection, version: number): boolean {
+  const advertised = connection.versionFor(ApiVersionsRequestType) ?? 0
+  return version < FIRST_VERSION_WITH_FEATURES && advertised >= FIRST_VERSION_WITH_FEATURES
 }

@@ -10,6 +10,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ClientWorld, type ConnectionEvent, type ConsumerOptions, Kafka, NonRetriableError } from '../index.ts'
 import { nodeWorld } from '../node-world.ts'
 import { eventually, startClient, steppedWorld } from '../service.test-support.ts'
+import { transactionCoordinator } from './destination.ts'
 
 const outage = new Error('the service is unavailable')
 const throws = (): never => {
@@ -71,7 +72,7 @@ it.each([3, 2])('connects to a server that resets ApiVersions above version %i',
   })
 })
 
-it('continues transactions when chance resets hide the features of a broker from one connection', async () => {
+it('keeps the features of a broker when chance resets look like a rejected ApiVersions', async () => {
   const clients = new Set<Socket>()
   let resetsLeft = 0
   const world = await behindProxy(nodeWorld({ logger: silentLogger }), (_, client) => {
@@ -88,6 +89,8 @@ it('continues transactions when chance resets hide the features of a broker from
     resetsLeft = resets
     const { offset } = await producer.transact((transaction) => transaction.send('orders', { value: 'a' }))
     expect(offset).toBe(2 * index)
+    const coordinator = await kafka.engine.connect(transactionCoordinator('t'))
+    expect(coordinator.featureLevel('transaction.version')).toBe(2)
   }
 })
 
