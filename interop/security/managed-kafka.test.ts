@@ -15,7 +15,7 @@ import { type Listener, startProviders } from './managed/providers.ts'
 
 type Properties = Record<string, string>
 
-const PATIENCE = { timeout: 60_000, interval: 250 }
+const POLL_OPTIONS = { timeout: 60_000, interval: 250 }
 const PAGES: Readonly<Record<string, Listener>> = {
   'managed-kafka.md': 'SASL',
   'managed/confluent-cloud.md': 'SASL',
@@ -55,7 +55,7 @@ function write(name: string, content: string | Properties): string {
 function printed(child: Child, pattern: RegExp): Promise<string> {
   return until(
     String(pattern),
-    PATIENCE.timeout,
+    POLL_OPTIONS.timeout,
     () => {
       const match = pattern.exec(child.output())?.[0]
       if (match === undefined && child.ended()) throw new Error(child.output())
@@ -111,7 +111,7 @@ test.each(examples)('file $index of $page works for commands and the service', a
   onTestFinished(async () => void (await stopChild(service)))
   await producer.send('orders', { value: `${page} ${index}` })
   await printed(service, new RegExp(`order: ${page} ${index}`))
-  await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}`)).text(), PATIENCE).toBe('up')
+  await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}`)).text(), POLL_OPTIONS).toBe('up')
   expect(await stopChild(service), service.output()).toBe(0)
   expect(await kafka.admin().groups.describe('billing')).toMatchObject([{ members: [] }])
   expect(await kafka.admin().groups.lag('billing')).toMatchObject([{ lag: 0 }])
@@ -191,7 +191,7 @@ describe.each([
     await printed(start('start', '-c', config), /ready in/)
     const source = ['--from', login['bootstrap.servers']!, '--from-config', file]
     await runOttla(['mirror', 'create', 'dr', ...source, '--topics', 'orders', '-b', `127.0.0.1:${port}`])
-    await expect.poll(() => recordsOf('orders', `127.0.0.1:${port}`), PATIENCE).toContain('first')
+    await expect.poll(() => recordsOf('orders', `127.0.0.1:${port}`), POLL_OPTIONS).toContain('first')
   })
 
   test('MirrorMaker copies a topic', async () => {
@@ -207,7 +207,7 @@ describe.each([
     })
     const child = start('mirror-maker', config)
     await printed(child, /a flow writes only heartbeats/)
-    await expect.poll(() => recordsOf('A.orders', target.bootstrapServers), PATIENCE).toContain('first')
+    await expect.poll(() => recordsOf('A.orders', target.bootstrapServers), POLL_OPTIONS).toContain('first')
     expect(await runOttla(['mirror-maker', config, '--status'])).toContain('waiting')
     await stopChild(child)
   })
@@ -250,10 +250,10 @@ describe.each([
     expect(response.status, body).toBe(201)
     expect(body).not.toContain('_SECRET')
     const copied = (): Promise<string> => recordsOf(`${name}.orders`, addressOf('PLAINTEXT'))
-    await expect.poll(copied, PATIENCE).toContain('first')
+    await expect.poll(copied, POLL_OPTIONS).toContain('first')
     if (login === oauth) await sleep(TOKEN_LIFETIME_MS)
     await producer.send('orders', { value: `later with ${name}` })
-    await expect.poll(copied, PATIENCE).toContain(`later with ${name}`)
+    await expect.poll(copied, POLL_OPTIONS).toContain(`later with ${name}`)
     expect(worker.output()).not.toContain('may not reach')
   })
 })
