@@ -38,16 +38,17 @@ export function select(cursor: Cursor): Select {
       isStar(one) ? cursor.fail('a list of columns', 'select distinct region') : one.expression,
     )
   }
-  const groupBy = clauses.groupBy.map((one) => resolveSelectItem(one, items, true))
+  const aliases = aliasLookups(items)
+  const groupBy = clauses.groupBy.map((one) => resolveSelectItem(one, items, aliases.groupBy))
   const orderBy = clauses.orderBy.map((one) => ({
     ...one,
-    expression: resolveSelectItem(one.expression, items, false),
+    expression: resolveSelectItem(one.expression, items, aliases.orderBy),
   }))
   return { items, from, start, joins, ...clauses, groupBy, orderBy }
 }
 
 /** `group by 1` and `order by name` can mean a column of the result. */
-function resolveSelectItem(expression: Expression, items: Select['items'], isGroup: boolean): Expression {
+function resolveSelectItem(expression: Expression, items: Select['items'], findAlias: AliasLookup): Expression {
   const { type, text } = expression
   if (type === 'value' && typeof expression.value === 'number') {
     const item = items[expression.value - 1]
@@ -55,9 +56,23 @@ function resolveSelectItem(expression: Expression, items: Select['items'], isGro
     if (item === undefined || isStar(item)) throw new SqlError(`the query has no column number ${text}`, expression.at)
     return item.expression
   }
-  if (type !== 'column') return expression
-  const named = items.filter((item): item is SelectItem => !isStar(item) && item.name?.text === text)
-  return named.find((item) => !isGroup || !referencesColumn(item.expression, text))?.expression ?? expression
+  return (type === 'column' ? findAlias(expression) : undefined) ?? expression
+}
+
+type AliasLookup = (column: Extract<Expression, { type: 'column' }>) => Expression | undefined
+
+/** `order by` ignores case, as column names do. `group by` does not, so that stored queries keep their keys. */
+function aliasLookups(items: Select['items']): Record<'groupBy' | 'orderBy', AliasLookup> {
+  const aliases = items.flatMap((one) =>
+    isStar(one) || one.name === null ? [] : [[one.name.text, one.expression] as const],
+  )
+  const exact = new Map(aliases)
+  const upperCase = new Map(aliases.map(([name, value]) => [name.toUpperCase(), value]))
+  const keys = new Map(aliases.filter(([name, value]) => !referencesColumn(value, name)).reverse())
+  return {
+    groupBy: ({ text }) => keys.get(text),
+    orderBy: ({ path }) => (path.length > 1 ? undefined : (exact.get(path[0]) ?? upperCase.get(path[0].toUpperCase()))),
+  }
 }
 
 /** In `select id as key, as_value(id) as id ... group by id`, `id` refers to the source column. */
