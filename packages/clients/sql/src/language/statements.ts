@@ -61,7 +61,11 @@ export function parseScript(
       if (type !== 'end' && (type !== 'symbol' || text !== ';')) [from, to] = [from < 0 ? at : from, end]
       else if (from >= 0) {
         const substituted = withErrorOffset(from, () => variables.substitute(script.slice(from, to)))
-        withErrorOffset(from, () => variables.define(substituted) || statements.push(parseStatement(substituted)))
+        withErrorOffset(
+          from,
+          () => variables.define(substituted.text) || statements.push(parseStatement(substituted.text)),
+          substituted.originalOffset,
+        )
         from = -1
       }
     }
@@ -69,11 +73,13 @@ export function parseScript(
   })
 }
 
-function withErrorOffset<T>(by: number, work: () => T): T {
+function withErrorOffset<T>(by: number, work: () => T, originalOffset = (offset: number): number => offset): T {
   try {
     return work()
   } catch (error) {
-    throw error instanceof SqlError && error.at !== null ? new SqlError(error.message, error.at + by) : error
+    throw error instanceof SqlError && error.at !== null
+      ? new SqlError(error.message, originalOffset(error.at) + by)
+      : error
   }
 }
 

@@ -24,3 +24,13 @@ it.each([
 ])('rejects script %#', (script, message) => {
   expect(() => texts(script)).toThrow(message)
 })
+
+it.each([
+  ['select #{long}, #{s} from t where and', 'and'],
+  ["select '#{long}',\n #{long} from t limit #{long}", '#{long}'],
+  ['explain select #{s}, #{s}, from t', 'from'],
+  ['select #{long} from', ''],
+])('locates the error in %j before substitution', (statement, culprit) => {
+  const script = `define long = 'a_rather_long_name'; define s = 'x'; ${statement}`
+  expect(() => texts(script)).toThrow(expect.objectContaining({ offset: script.lastIndexOf(culprit) }) as Error)
+})

@@ -9,6 +9,12 @@ const MAX_SUBSTITUTED_LENGTH = 1024 * 1024
 /** Outside of quotes, a value is a name, a number or a string, so it cannot add clauses or statements. */
 const SINGLE_TOKEN = /^(?:[\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+)?|'[^']*'|`[^`]+`)$/u
 
+interface Substitution {
+  readonly text: string
+  /** Maps an offset in `text` to the start of its token in the original statement. */
+  readonly originalOffset: (offset: number) => number
+}
+
 /** The variables of one script. As in ksqlDB, names are case-insensitive. */
 export class Variables {
   readonly #values: Map<string, string>
@@ -34,11 +40,17 @@ export class Variables {
   }
 
   /** Substitutes variables. Undefined variables inside quotes are left unchanged. Throws SqlError. */
-  substitute(statement: string): string {
-    if (!statement.includes('${')) return statement
-    return tokenize(statement)
-      .map((token, n, all) => statement.slice(all[n - 1]?.end ?? 0, token.at) + this.#substituteToken(token, statement))
-      .join('')
+  substitute(statement: string): Substitution {
+    if (!statement.includes('${')) return { text: statement, originalOffset: (offset) => offset }
+    const tokens = tokenize(statement)
+    const starts: number[] = []
+    let text = ''
+    for (const [index, token] of tokens.entries()) {
+      text += statement.slice(tokens[index - 1]?.end ?? 0, token.at)
+      starts.push(text.length)
+      text += this.#substituteToken(token, statement)
+    }
+    return { text, originalOffset: (offset) => tokens[starts.findLastIndex((start) => start <= offset)]?.at ?? 0 }
   }
 
   #substituteToken({ type, at, end }: Token, statement: string): string {
