@@ -18,7 +18,7 @@ const detail = async (url: string, id: string) =>
 const begin = (kafka: Kafka, transactionalId: string) =>
   kafka.producer({ transactionalId, transactionTimeoutMs: TIMEOUT_MS }).beginTransaction()
 
-it('lists the transactions of three coordinators, and names a broker that hangs or is down', async () => {
+it('lists the transactions of three coordinators, and names a broker that hangs', async () => {
   await using server = await startKafka({ brokers: 3, config: { 'transaction.state.log.num.partitions': '3' } })
   await using kafka = new Kafka({ brokers: server.brokers, logger: silentLogger })
   await kafka.admin().topics.create({ name: 'orders', assignments: [[1], [2], [3]] })
@@ -47,8 +47,22 @@ it('lists the transactions of three coordinators, and names a broker that hangs 
 
   network.thaw()
   await server.broker(3).kill()
-  await expect.poll(() => list(url), POLL).toMatchObject({ total: 3, failures: [{ broker: 3, reason: 'down' }] })
+  await expect.poll(() => list(url), POLL).toMatchObject({ total: 3, failures: [] })
   await server.broker(3).start()
+})
+
+it('names a broker that is down only if a coordinator is missing', async () => {
+  const config = {
+    'transaction.state.log.replication.factor': '1',
+    'transaction.state.log.min.isr': '1',
+    'transaction.state.log.num.partitions': '3',
+  }
+  await using server = await startKafka({ brokers: 3, config })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: silentLogger })
+  await (await begin(kafka, 'a')).abort()
+  const url = await serveConsole(server.bootstrapServers)
+  await server.broker(3).kill()
+  await expect.poll(() => list(url), POLL).toMatchObject({ failures: [{ broker: 3, reason: 'down' }] })
 })
 
 it('shows only what the ACLs allow', async () => {

@@ -1,4 +1,5 @@
 /** Routes for open transactions (KIP-664). */
+import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError, partial, type TopicPartition, type TransactionDescription } from '@ottla/client'
 import { isOpenTransaction, partitionName } from '@ottla/client/internal'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -32,7 +33,8 @@ async function listTransactions({ kafka, watcher, clock, signal }: Call): Promis
   const snapshot = await watcher.latest()
   const failures = Array.from(snapshot.unresponsiveBrokers.keys(), (broker) => ({ broker, reason: 'not responding' }))
   // Other brokers normally take over from a fenced coordinator, but not without an in-sync replica of its log.
-  for (const { id, isFenced } of snapshot.cluster.brokers) if (isFenced) failures.push({ broker: id, reason: 'down' })
+  if (!hasAllCoordinators(snapshot))
+    for (const { id, isFenced } of snapshot.cluster.brokers) if (isFenced) failures.push({ broker: id, reason: 'down' })
   // While a coordinator moves, two brokers can report the same id.
   const rows = new Map<string, TransactionRow>()
   await Promise.all(
@@ -52,6 +54,13 @@ async function listTransactions({ kafka, watcher, clock, signal }: Call): Promis
     total: rows.size,
     failures: failures.sort((a, b) => a.broker - b.broker),
   }
+}
+
+/** Also false if the user cannot describe the transaction log. */
+function hasAllCoordinators(snapshot: ClusterSnapshot): boolean {
+  const brokers = unfencedBrokers(snapshot.cluster)
+  const log = snapshot.topics.get(TRANSACTION_TOPIC)
+  return log?.info.partitions.every(({ leader }) => leader !== null && brokers.includes(leader)) ?? false
 }
 
 async function describeTransaction(call: Call): Promise<TransactionPage> {
