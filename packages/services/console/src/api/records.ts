@@ -82,9 +82,11 @@ export const recordRoutes: readonly Route[] = [
     summary: 'A histogram of record timestamps',
     query: { since: 'Only records from this time on, in ms since 1970' },
     responseType: 'Volume',
-    run: async ({ volumes, clock, path, query }): Promise<Volume> => {
+    run: async ({ volumes, watcher, clock, path, query }): Promise<Volume> => {
       const since = query.get('since')
-      return await volumes.of(path['topic']!, clock.now(), since === null ? null : parseNumber(since, 'a time'))
+      const name = path['topic']!
+      const id = (await watcher.latest()).topics.get(name)?.info.id
+      return await volumes.of({ name, id }, clock.now(), since === null ? null : parseNumber(since, 'a time'))
     },
   },
 ]

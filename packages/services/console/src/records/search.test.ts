@@ -51,6 +51,23 @@ it('merges all partitions by time, newest first, and resumes where it stopped', 
   expect(bars.reduce((total, one) => total + one, 0)).toBe(3000)
 })
 
+it('draws the histogram of old records, and of a recreated topic', async () => {
+  const { url, kafka } = await openConsole([])
+  const years = async (): Promise<number[][]> => {
+    const { bars, from, barMs } = (await (await fetch(`${url}/api/topics/flights/volume`)).json()) as Volume
+    return bars.flatMap((count, at) => (count === 0 ? [] : [[new Date(from + at * barMs).getUTCFullYear(), count]]))
+  }
+  for (const age of [20, 10]) {
+    const year = new Date().getUTCFullYear() - age
+    await kafka.admin().topics.create({ name: 'flights', configs: { 'retention.ms': '-1' } })
+    await expect.poll(years, { timeout: 20_000 }).toEqual([])
+    await using producer = kafka.producer()
+    await producer.send('flights', { value: 'departed', timestamp: Date.UTC(year, 11) })
+    await expect.poll(years, { timeout: 20_000 }).toEqual([[year, 1]])
+    await kafka.admin().topics.delete('flights')
+  }
+})
+
 it('shows new records while it follows a topic', async () => {
   const { url, kafka } = await openConsole(['orders'])
   await kafka.producer().send('orders', { value: 'old' })

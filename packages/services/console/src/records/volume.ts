@@ -17,9 +17,17 @@ const BAR_DURATIONS_MS = [
   360 * MINUTE,
   1440 * MINUTE,
   7 * 1440 * MINUTE,
+  30 * 1440 * MINUTE,
+  180 * 1440 * MINUTE,
 ] as const
 const CONCURRENCY = 8
 const MAX_CACHED = 5000
+
+interface Topic {
+  readonly name: string
+  /** Tells a recreated topic from its predecessor. Undefined until the console has seen the topic. */
+  readonly id: string | undefined
+}
 
 export class Volumes {
   readonly #leaders: Leaders
@@ -31,12 +39,15 @@ export class Volumes {
   }
 
   /** Selects a bar duration that covers `since`, or else most of the records. */
-  async of(topic: string, now: number, since: number | null): Promise<Volume> {
+  async of(topic: Topic, now: number, since: number | null): Promise<Volume> {
     const ends = await this.#listOffsets(topic, 'end')
-    const barMs = since === null ? await this.#defaultBarDuration(topic, now, ends) : barDurationFor(now - since)
+    const total = recordsBetween(await this.#listOffsets(topic, 'start'), ends)
+    const barMs = since === null ? await this.#defaultBarDuration(topic, now, ends, total) : barDurationFor(now - since)
     const to = Math.ceil(now / barMs) * barMs
     const from = to - BARS * barMs
     const times = Array.from({ length: BARS }, (_, at) => from + at * barMs)
+    // Lookups in an empty topic must not be cached, because a file with old timestamps may be loaded next.
+    if (total === 0) return { from, barMs, bars: times.map(() => 0) }
     const offsets: ReadonlyMap<number, number>[] = []
     for (let at = 0; at < times.length; at += CONCURRENCY) {
       offsets.push(
@@ -48,22 +59,27 @@ export class Volumes {
   }
 
   /** The shortest time span that contains a tenth of the records. */
-  async #defaultBarDuration(topic: string, now: number, ends: ReadonlyMap<number, number>): Promise<number> {
-    const all = recordsBetween(await this.#listOffsets(topic, 'start'), ends)
+  async #defaultBarDuration(
+    topic: Topic,
+    now: number,
+    ends: ReadonlyMap<number, number>,
+    total: number,
+  ): Promise<number> {
+    if (total === 0) return BAR_DURATIONS_MS[0]
     for (const size of BAR_DURATIONS_MS) {
       const begin = Math.ceil(now / size) * size - BARS * size
-      if (recordsBetween(await this.#offsetsForTime(topic, begin), ends) >= all / 10) return size
+      if (recordsBetween(await this.#offsetsForTime(topic, begin), ends) >= total / 10) return size
     }
     return BAR_DURATIONS_MS.at(-1)!
   }
 
-  #offsetsForTime(topic: string, time: number): Promise<ReadonlyMap<number, number>> {
-    const name = `${time} ${topic}`
+  #offsetsForTime(topic: Topic, time: number): Promise<ReadonlyMap<number, number>> {
+    const name = `${time} ${topic.name} ${topic.id}`
     const known = this.#cache.get(name)
     if (known !== undefined) return known
-    const lookup = this.#leaders.offsets(topic, null, new Date(time)).then(({ offsets, leftOut }) => {
-      // Do not cache an incomplete result.
-      if (leftOut.length > 0) this.#cache.delete(name)
+    const lookup = this.#leaders.offsets(topic.name, null, new Date(time)).then(({ offsets, leftOut }) => {
+      // Do not cache an incomplete result, or one that could outlive its topic.
+      if (leftOut.length > 0 || topic.id === undefined) this.#cache.delete(name)
       return offsets
     })
     this.#cache.set(name, lookup)
@@ -71,8 +87,8 @@ export class Volumes {
     return lookup
   }
 
-  async #listOffsets(topic: string, position: 'start' | 'end'): Promise<ReadonlyMap<number, number>> {
-    return (await this.#leaders.offsets(topic, null, position)).offsets
+  async #listOffsets(topic: Topic, position: 'start' | 'end'): Promise<ReadonlyMap<number, number>> {
+    return (await this.#leaders.offsets(topic.name, null, position)).offsets
   }
 }
 
