@@ -151,7 +151,7 @@ function withPermission<T>(
     // The parsers of schemas are large, and most consoles never need them.
     const [library, { topics }] = await Promise.all([import('../schemas/subjects.ts'), call.watcher.latest()])
     try {
-      return await run(new library.Subjects(call.registry, (name) => topics.has(name)), call, mayWrite)
+      return await run(new library.Subjects(call.registry, (name) => topics.has(name), call.cpu), call, mayWrite)
     } catch (error) {
       throw library.asApiError(error)
     }

@@ -31,7 +31,7 @@ export interface Call {
   readonly searchLimit: SearchLimit
   /** Limits this user's concurrent fetches, and so the debt in `searchLimit` that other users wait for. */
   readonly fetchSlots: Semaphore
-  /** This user's share of the event loop for parsing SQL, which needs no permission. */
+  /** This user's share of the event loop for parsing SQL and processing schemas. */
   readonly cpu: CpuQuota
   readonly leaders: Leaders
   readonly volumes: Volumes

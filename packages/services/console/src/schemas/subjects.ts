@@ -1,4 +1,5 @@
 /** Reads and changes the subjects of a schema registry: of Ottla, or of Confluent. */
+import type { CpuQuota } from '@ottla/base'
 import {
   errorLocation,
   formats,
@@ -46,10 +47,12 @@ const MAX_LOCATED_CHARS = 100_000
 export class Subjects {
   readonly #registry: RegistryClient
   readonly #hasTopic: (name: string) => boolean
+  readonly #cpu: CpuQuota
 
-  constructor(address: ServiceAddress, hasTopic: (name: string) => boolean) {
+  constructor(address: ServiceAddress, hasTopic: (name: string) => boolean, cpu: CpuQuota) {
     this.#registry = new RegistryClient(registryConnection(address, REGISTRY_TIMEOUT_MS))
     this.#hasTopic = hasTopic
+    this.#cpu = cpu
   }
 
   async list(): Promise<SubjectRow[]> {
@@ -83,7 +86,8 @@ export class Subjects {
   }
 
   async typeScript(subject: string, version: string): Promise<string> {
-    return typeScriptOf((await this.#registry.byVersion(subject, version)).schema, typeNameOf(subject))
+    const { schema } = await this.#registry.byVersion(subject, version)
+    return await this.#cpu.run(() => typeScriptOf(schema, typeNameOf(subject)))
   }
 
   /** Without `from`, it takes the version before `to`. The first version is compared with itself. */
@@ -95,7 +99,8 @@ export class Subjects {
       this.#incompatibilities(subject, now, old),
       this.#incompatibilities(subject, old, now),
     ])
-    return { from: old.version, to: now.version, lines: lineDiff(old.text, now.text), backward, forward }
+    const lines = await this.#cpu.run(() => lineDiff(old.text, now.text))
+    return { from: old.version, to: now.version, lines, backward, forward }
   }
 
   /** Delegates to the registry, so that the result matches an actual registration. */
@@ -120,7 +125,7 @@ export class Subjects {
     try {
       const referenced = await this.#registry.referencedSchemas(references)
       const length = referenced.reduce((total, other) => total + other.schema.length, schema.length)
-      if (length <= MAX_LOCATED_CHARS) formats[schemaType]!.parse(schema, referenced)
+      if (length <= MAX_LOCATED_CHARS) await this.#cpu.run(() => formats[schemaType]!.parse(schema, referenced))
       return null
     } catch (error) {
       return error instanceof SchemaError ? errorLocation(error) : null
@@ -153,7 +158,8 @@ export class Subjects {
   ): Promise<readonly SchemaProblem[]> {
     if (reader.type !== writer.type) return [problemOf(`${reader.type} cannot read ${writer.type}`)]
     const parsed = async ({ version }: SchemaVersion) => (await this.#registry.byVersion(subject, version)).schema
-    return (await parsed(reader)).problemsReading(await parsed(writer))
+    const [readerSchema, writerSchema] = [await parsed(reader), await parsed(writer)]
+    return await this.#cpu.run(() => readerSchema.problemsReading(writerSchema))
   }
 
   async #fetchVersion(subject: string, version: string): Promise<StoredVersion> {
