@@ -1,7 +1,7 @@
 // Charts in a real browser, including the guide from a file of earthquakes to a live chart.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { cacheDir } from '../harness/cache.ts'
 import { openDevConsole, WAIT } from './dev-console.ts'
 
@@ -85,4 +85,42 @@ test('metrics have axes with units, and share a cursor', async () => {
   await expect.poll(readout, WAIT).toMatch(/at (\d\d:\d\d:\d\d).*at \1/)
   expect(await texts('.y-axis span')).toEqual(expect.arrayContaining(['0 B/s', '0 ms']))
   await check('metrics')
+})
+
+describe('a declared stream with 1,200 windows', () => {
+  beforeAll(async () => {
+    await kafka.admin().topics.create({ name: 'readings', partitions: 3, configs: { 'retention.ms': '-1' } })
+    const readings = Array.from({ length: 1200 }, (_, hour) => ({
+      value: JSON.stringify({ site: 'north', sensor: `s${hour % 30}`, level: hour }),
+      timestamp: Date.UTC(2020, 0, 1, hour),
+    }))
+    await kafka.producer().sendBatch('readings', readings)
+    await page.goto('/sql')
+    await run(
+      "create stream readings (site string, sensor string, level int) with (kafka_topic='readings', value_format='JSON')",
+    )
+    await page.getByText('Stream created').waitFor()
+  })
+
+  test('a live chart follows the latest windows, whatever their column is called', async () => {
+    await run(`select site, max(level) as peak, windowstart as ws from readings window tumbling (size 1 hour)
+      group by site emit changes`)
+    await expect.poll(readout, WAIT).toBe('WS 19 Feb 2020 23:00:00 north 1,199')
+    await page.getByText('Only the latest 1,000 rows are charted').waitFor()
+    const value = JSON.stringify({ site: 'north', level: 7 })
+    await kafka.producer().send('readings', { value, timestamp: Date.UTC(2020, 1, 20) })
+    await expect.poll(readout, WAIT).toBe('WS 20 Feb 2020 00:00:00 north 7')
+  })
+
+  test.each(['_time', 'rowtime'])('max(%s) is neither an axis nor a measure', async (time) => {
+    await page.goto('/sql')
+    await run(`select sensor, count(*), max(${time}) from readings group by sensor order by sensor`)
+    await expect.poll(async () => (await texts('.bars li')).slice(0, 2), WAIT).toEqual(['s0 40', 's1 40'])
+  })
+
+  test('the histogram reaches back to its records', async () => {
+    await page.goto('/topics/readings?chart=on')
+    await expect.poll(readout, WAIT).toContain('records per 180')
+    await check('old-histogram')
+  })
 })

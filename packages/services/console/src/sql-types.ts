@@ -50,8 +50,13 @@ export interface SqlResult {
   readonly rows: readonly (readonly (string | null)[])[]
   /** Also counts the rows that are left out. */
   readonly total: number
-  /** `first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: rows that change. */
-  readonly kind: 'whole' | 'first' | 'newest' | 'table'
+  /**
+   * `first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: the first rows of a live table.
+   * `windows`: the latest windows of a live table.
+   */
+  readonly kind: 'whole' | 'first' | 'newest' | 'table' | 'windows'
+  /** True if the query computes one row per key or window, rather than a list of events. */
+  readonly isTable: boolean
   /** False while the query reads the records that existed at its start. */
   readonly isCaughtUp: boolean
 }
@@ -59,8 +64,9 @@ export interface SqlResult {
 export interface SqlColumn {
   readonly name: string
   readonly isNumber: boolean
-  /** True if it is a key of a group, or a bound of its window. */
   readonly isKey: boolean
+  /** Set for a window bound or a record timestamp. Numbers are then epoch ms. */
+  readonly time: 'window' | 'record' | null
 }
 
 export interface SqlCheck {

@@ -4,8 +4,8 @@ import { LiveTable } from './live-table.ts'
 
 const PROGRESS = { topic: 'orders', records: 3, existing: 3, rows: 0 }
 
-function tableOf(rows: readonly object[], window: object | null = null): LiveTable {
-  const query = { select: { window, orderBy: [{}] }, table: { rows: () => rows } }
+function tableOf(rows: readonly object[]): LiveTable {
+  const query = { snapshot: (maxRows: number) => ({ rows: rows.slice(0, maxRows), total: rows.length }) }
   return new LiveTable(query as unknown as Query, { columns: 80, rows: 5 })
 }
 
@@ -28,8 +28,4 @@ it('shows the rows that fit, and replaces them in the next frame', async () => {
   } finally {
     write.mockRestore()
   }
-})
-
-it('shows the last windows', () => {
-  expect(tableOf([{ n: 1 }, { n: 2 }, { n: 3 }], {}).frame()).toContain('n\n2\n3\n')
 })

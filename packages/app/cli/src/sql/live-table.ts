@@ -1,5 +1,5 @@
 /** A table in the terminal whose rows change in place. */
-import type { JsonObject, Progress, Query, View } from '@ottla/sql'
+import type { Progress, Query, TableSnapshot, View } from '@ottla/sql'
 import { pluralize } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { RowPrinter } from './row-printer.ts'
@@ -54,9 +54,9 @@ export class LiveTable implements View {
   }
 
   frame(): string {
-    const rows = this.#query.table!.rows()
+    const snapshot = this.#query.snapshot(Math.max(1, this.#terminal.rows - RESERVED_LINES))
     const text =
-      rows.length === 0 ? `${this.#emptyMessage}. Waiting for new ones, until Ctrl-C.\n` : this.#renderRows(rows)
+      snapshot.total === 0 ? `${this.#emptyMessage}. Waiting for new ones, until Ctrl-C.\n` : this.#renderRows(snapshot)
     // Truncate lines that would wrap.
     return text
       .split('\n')
@@ -64,12 +64,8 @@ export class LiveTable implements View {
       .join('\n')
   }
 
-  /** The rows that fit on the screen. If the rows are windows, these are the last ones. */
-  #renderRows(rows: readonly JsonObject[]): string {
-    const maxRows = Math.max(1, this.#terminal.rows - RESERVED_LINES)
-    const isByTime = this.#query.select.window !== null && this.#query.select.orderBy.length === 1
-    const shown = isByTime ? rows.slice(-maxRows) : rows.slice(0, maxRows)
-    const more = rows.length > shown.length ? `${shown.length} of ` : ''
-    return `${this.#printer.lines(shown, true)}${more}${pluralize(rows.length, 'row')}. Ctrl-C ends the query.\n`
+  #renderRows({ rows, total }: TableSnapshot): string {
+    const more = total > rows.length ? `${rows.length} of ` : ''
+    return `${this.#printer.lines(rows, true)}${more}${pluralize(total, 'row')}. Ctrl-C ends the query.\n`
   }
 }

@@ -144,20 +144,30 @@ export type Entity = EntityBody & {
 /** Times are strings, and bytes are `{ base64 }`. Numbers that a double cannot hold are a bigint or a Decimal. */
 export type Row = Readonly<Record<string, unknown>>
 
+export interface ResultColumn {
+  readonly name: string
+  readonly type: string
+  readonly role: string
+  /** Set if the column is a window bound or a record timestamp, whatever its alias. Numbers are then epoch ms. */
+  readonly time: 'window' | 'record' | null
+}
+
 /** Ottla: a line in the response to a `select`. The first one is `columns`. */
 export type QueryEvent =
   | {
       readonly type: 'columns'
       readonly queryId: string
       /** With `*` over an undeclared topic, a row can have further fields. */
-      readonly columns: readonly { readonly name: string; readonly type: string; readonly role: string }[]
+      readonly columns: readonly ResultColumn[]
+      /** A table has one row per key or window, whereas the rows of a stream are events. */
+      readonly kind: 'stream' | 'table'
       /** If false, the query runs until it is stopped or reaches its limit. */
       readonly ends: boolean
     }
   /** Further rows of the result. */
   | { readonly type: 'rows'; readonly rows: readonly Row[] }
-  /** A snapshot of a changing table's first 1,000 rows, which replaces the previous snapshot. */
-  | { readonly type: 'table'; readonly rows: readonly Row[]; readonly total: number }
+  /** Up to 1,000 rows of a changing table: its first rows or its latest windows. Replaces the previous snapshot. */
+  | { readonly type: 'table'; readonly rows: readonly Row[]; readonly total: number; readonly part: 'first' | 'latest' }
   /** All records that existed when the query started have been processed. */
   | { readonly type: 'caught up'; readonly topic: string; readonly records: number; readonly existing: number }
   /** Reports a skipped record, a failed expression or masked fields. */

@@ -20,12 +20,14 @@ import { compileExpression, type Resolver } from './evaluate.ts'
 import { type CompiledExpression, fieldOf } from './fields.ts'
 import { isObject, type JsonObject, type Rows } from './row.ts'
 import { columnIdentity } from './scope.ts'
+import { type TimeKind, timeKindOf, timeKindOfName } from './time-columns.ts'
 
 interface SelectedColumn<Input> extends CompiledExpression<Input> {
   readonly name: string
   readonly identity: string | null
   readonly at: number
   readonly text: string
+  readonly time?: TimeKind | null
 }
 
 /** The expansion of `*`. */
@@ -37,6 +39,8 @@ export interface Expansion<Input> {
 
 export interface Projection<Input> {
   readonly columns: readonly Column[]
+  /** By column name. Kept apart from `columns`, which the catalog stores. */
+  readonly timeKinds: ReadonlyMap<string, TimeKind | null>
   /** For each part of the key: the name of its column, or null if the query does not select it. */
   readonly keyNames: readonly (string | null)[]
   /** Builds a result row, with temporal values as strings. */
@@ -68,6 +72,7 @@ export function projection<Input>(
           identity: hasSyntheticKey && isRowKey(expression) ? ROW_KEY : identity(expression, context.scope),
           at: expression.at,
           text: expression.text,
+          time: timeKindOf(expression),
         },
       ],
     }
@@ -102,6 +107,7 @@ export function projection<Input>(
   })
   return {
     columns: all.map(({ name, type }) => ({ name, type, role: keyNames.includes(name) ? 'key' : 'value' })),
+    timeKinds: new Map(all.map(({ name, time = timeKindOfName(name) }) => [name, time])),
     keyNames,
     row: (input, key) => {
       const row = {}

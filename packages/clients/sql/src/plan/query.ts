@@ -29,6 +29,9 @@ import { allColumns, implicitName, projection } from './projection.ts'
 import type { Result, Row, Rows } from './row.ts'
 import { columnIdentity, Scope } from './scope.ts'
 
+/** Describes the rows of a query. */
+export type ResultMetadata = Pick<QueryPlan, 'kind' | 'columns' | 'timeKinds'>
+
 /** In a table, a result replaces the last one with the same key. In a stream, each result is a new row. */
 export interface QueryPlan extends PlanOutput {
   readonly builder: StreamsBuilder
@@ -36,6 +39,8 @@ export interface QueryPlan extends PlanOutput {
   readonly select: Select
   readonly kind: SourceKind
   readonly window: Source['window']
+  /** True for a windowed result without an explicit `order by`. */
+  readonly isChronological: boolean
   /** The name of each key component, for error messages. */
   readonly keyLabels: readonly string[]
 }
@@ -120,7 +125,8 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   const window = isGrouped ? select.window && { type: select.window.type, sizeMs: select.window.sizeMs } : first.window
   const finish = (output: PlanOutput, keys: readonly KeyPart[]): QueryPlan => {
     const keyLabels = keys.map(({ name }) => name)
-    return { ...output, builder, select, kind, window, keyLabels }
+    const isChronological = window !== null && parsed.orderBy.length === 0
+    return { ...output, builder, select, kind, window, isChronological, keyLabels }
   }
   if (select.joins.length === 0 && !isGrouped) {
     const keys = select.partitionBy.length > 0 ? keysFor(select.partitionBy, base) : keysOf(0, scope)

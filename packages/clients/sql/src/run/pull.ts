@@ -5,7 +5,7 @@ import { SqlError, withSourceLocation } from '../errors.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import { type Expression, mentionsColumn, type Statement, type Value } from '../language/syntax.ts'
-import { planQuery } from '../plan/query.ts'
+import { planQuery, type ResultMetadata } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
 import { findByName } from '../types/type.ts'
@@ -32,7 +32,7 @@ export async function pull(
   { select, text }: Extract<Statement, { type: 'select' }>,
   running: RunningQuery,
   environment: Environment,
-): Promise<{ readonly columns: readonly Column[]; readonly rows: JsonObject[] } | null> {
+): Promise<(ResultMetadata & { readonly rows: JsonObject[] }) | null> {
   const { sink } = running.query
   if (
     !running.hasStore ||
@@ -73,7 +73,7 @@ export async function pull(
       if (timeSlice.isOver) await timeSlice.pause()
     }
   }
-  return { columns: plan.columns, rows: table.rows() }
+  return { kind: plan.kind, columns: plan.columns, timeKinds: plan.timeKinds, rows: table.rows() }
 }
 
 /** The store holds rows as they were before the sink's rules encrypted or redacted them. */

@@ -13,7 +13,7 @@ import type { Column } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { readRow } from '../formats/reader.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
-import { planQuery, type QueryPlan } from '../plan/query.ts'
+import { planQuery, type QueryPlan, type ResultMetadata } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { withQuota } from './cpu-quota.ts'
 import { type Environment, startOf } from './environment.ts'
@@ -61,6 +61,15 @@ export interface View {
   readonly caughtUp: (progress: Progress) => Promise<void>
 }
 
+/** The part of a live table that fits into a view. */
+export interface TableSnapshot {
+  readonly rows: readonly JsonObject[]
+  /** Includes the omitted rows. */
+  readonly total: number
+  /** Whether `rows` are the first rows of the table, or its latest windows in ascending order. */
+  readonly part: 'first' | 'latest'
+}
+
 export interface OpenOptions {
   /** Stops after the existing records, even with `emit changes`. */
   readonly exit?: boolean
@@ -77,16 +86,18 @@ export interface OpenOptions {
  * A planned, transient `select`. It runs inside this process, with its state in memory. It needs only the permission to
  * read, and leaves no topics or groups behind.
  */
-export class Query {
+export class Query implements ResultMetadata {
   readonly select: Select
   readonly kind: SourceKind
   /** With `*` over an undeclared topic, a row can have other fields than these. */
   readonly columns: readonly Column[]
+  readonly timeKinds: ResultMetadata['timeKinds']
   /** True if it ends after the existing records. */
   readonly ends: boolean
   /** The current rows of a table, or the rows to sort. null if `View.add` gets the whole result. */
   readonly table: ResultTable | null
   readonly #rows: ResultTable
+  readonly #isChronological: boolean
   readonly #environment: Environment
   readonly #inputs: Inputs
   readonly #topology: LocalTopology
@@ -166,6 +177,8 @@ export class Query {
     this.select = select
     this.kind = kind
     this.columns = columns
+    this.timeKinds = plan.timeKinds
+    this.#isChronological = plan.isChronological
     this.ends = ends
     this.#rows = new ResultTable(select, onMemory !== undefined)
     this.#onMemory = onMemory
@@ -238,6 +251,14 @@ export class Query {
       includesNewPartitions: true,
       requiresSameLog,
     })
+  }
+
+  /** Returns up to `maxRows` rows of `table`. Old windows no longer change, so a live view needs the latest ones. */
+  snapshot(maxRows: number): TableSnapshot {
+    if (this.#isChronological)
+      return { rows: this.#rows.rowsByWindow().slice(-maxRows), total: this.#rows.size, part: 'latest' }
+    const rows = this.#rows.rows()
+    return { rows: rows.slice(0, maxRows), total: rows.length, part: 'first' }
   }
 
   #trackMovedKeys(): void {

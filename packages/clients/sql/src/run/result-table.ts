@@ -74,6 +74,12 @@ export class ResultTable {
     if (orderBy.length > 0) results.sort((one, other) => compare(orderBy, one, other))
     return results.slice(0, limit ?? undefined).map(({ row }) => row!)
   }
+
+  /** All rows, from the oldest window to the latest. */
+  rowsByWindow(): JsonObject[] {
+    const startOf = ({ window }: Result): number => window?.start ?? 0
+    return [...this.#results.values()].sort((one, other) => startOf(one) - startOf(other)).map(({ row }) => row!)
+  }
 }
 
 /** Nulls come last. */

@@ -193,6 +193,12 @@ function progressOfEntity(entity: Entity | undefined): SqlProgress {
     }
   if (entity?.['@type'] === 'warning_entity') return { note: entity.message }
   if (entity?.rows === undefined) return { note: 'Done' }
-  const result = { ...tableOf(entity.rows), total: entity.rows.length, kind: 'whole', isCaughtUp: true } as const
+  const result = {
+    ...tableOf(entity.rows),
+    total: entity.rows.length,
+    kind: 'whole',
+    isTable: false,
+    isCaughtUp: true,
+  } as const
   return entity['@type'] === 'queryDescription' ? { result, note: entity.queryDescription.topology } : { result }
 }

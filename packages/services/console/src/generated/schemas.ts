@@ -5354,9 +5354,16 @@ export const schemas: Readonly<Record<string, object>> = {
           },
           {
             "const": "table"
+          },
+          {
+            "const": "windows"
           }
         ],
-        "description": "`first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: rows that change."
+        "description": "`first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: the first rows of a live table. `windows`: the latest windows of a live table."
+      },
+      "isTable": {
+        "type": "boolean",
+        "description": "True if the query computes one row per key or window, rather than a list of events."
       },
       "isCaughtUp": {
         "type": "boolean",
@@ -5368,6 +5375,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "rows",
       "total",
       "kind",
+      "isTable",
       "isCaughtUp"
     ]
   },
@@ -5381,14 +5389,28 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "boolean"
       },
       "isKey": {
-        "type": "boolean",
-        "description": "True if it is a key of a group, or a bound of its window."
+        "type": "boolean"
+      },
+      "time": {
+        "anyOf": [
+          {
+            "const": "window"
+          },
+          {
+            "const": "record"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Set for a window bound or a record timestamp. Numbers are then epoch ms."
       }
     },
     "required": [
       "name",
       "isNumber",
-      "isKey"
+      "isKey",
+      "time"
     ]
   },
   "SqlCheck": {

@@ -7,7 +7,7 @@ import { progressOf } from './results.ts'
 it('coalesces events into one snapshot, whose newest row keeps all its digits', async () => {
   const clock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
   async function* events(): AsyncGenerator<QueryEvent> {
-    yield { type: 'columns', queryId: 'q', columns: [], ends: false }
+    yield { type: 'columns', queryId: 'q', kind: 'stream', columns: [], ends: false }
     yield { type: 'caught up', topic: 't', records: 0, existing: 0 }
     for (let n = 1n; n <= 5000n; n++) yield { type: 'rows', rows: [{ n: 2n ** 60n + n }] }
     await new Promise(() => {})

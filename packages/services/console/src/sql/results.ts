@@ -1,6 +1,6 @@
 /** Turns the events of a query into results that a page can draw. A fast query does not flood the browser. */
 import { type Clock, Decimal, settledWithin, stringifyJson } from '@ottla/base'
-import type { QueryEvent, Row } from '@ottla/sql/client'
+import type { QueryEvent, ResultColumn, Row } from '@ottla/sql/client'
 import type { SqlProgress, SqlResult } from '../sql-types.ts'
 
 const MAX_ROWS = 1000
@@ -10,12 +10,10 @@ const MAX_COLUMNS = 100
 const MAX_CELL_CHARS = 300
 const SNAPSHOT_INTERVAL_MS = 250
 
-type Declared = Extract<QueryEvent, { type: 'columns' }>['columns']
-
 export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clock): AsyncGenerator<SqlProgress, void> {
-  let declared: Declared = []
+  let declared: readonly ResultColumn[] = []
   let rows: readonly Row[] = []
-  let state: Omit<SqlResult, 'columns' | 'rows'> = { total: 0, kind: 'whole', isCaughtUp: false }
+  let state: Omit<SqlResult, 'columns' | 'rows'> = { total: 0, kind: 'whole', isTable: false, isCaughtUp: false }
   for await (const event of withSnapshots(events, clock)) {
     if (event === 'snapshot') {
       yield { result: { ...state, ...tableOf(rows, declared) } }
@@ -27,10 +25,12 @@ export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clo
     }
     if (event.type === 'columns') {
       declared = event.columns
-      if (!event.ends) state = { ...state, kind: 'newest' }
+      state = { ...state, kind: event.ends ? 'whole' : 'newest', isTable: event.kind === 'table' }
     } else if (event.type === 'caught up') state = { ...state, isCaughtUp: true }
-    else if (event.type === 'table') [rows, state] = [event.rows, { ...state, kind: 'table', total: event.total }]
-    else {
+    else if (event.type === 'table') {
+      rows = event.rows
+      state = { ...state, kind: event.part === 'latest' ? 'windows' : 'table', total: event.total }
+    } else {
       state = { ...state, total: state.total + event.rows.length }
       if (state.kind === 'newest') rows = [...event.rows.toReversed(), ...rows].slice(0, NEWEST_ROWS)
       else rows = [...rows, ...event.rows].slice(0, MAX_ROWS)
@@ -79,14 +79,18 @@ async function timesOut(work: Promise<unknown>, ms: number, clock: Clock): Promi
 }
 
 /** With `*` over an undeclared topic, the rows can have more columns than `declared`. */
-export function tableOf(rows: readonly Row[], declared: Declared = []): Pick<SqlResult, 'columns' | 'rows'> {
+export function tableOf(
+  rows: readonly Row[],
+  declared: readonly ResultColumn[] = [],
+): Pick<SqlResult, 'columns' | 'rows'> {
   const names = new Set([...declared.map(({ name }) => name), ...rows.flatMap((row) => Object.keys(row))])
   const shown = [...names].slice(0, MAX_COLUMNS)
   const values = rows.map((row) => shown.map((name) => (Object.hasOwn(row, name) ? (row[name] ?? null) : null)))
   const columns = shown.map((name, at) => ({
     name,
     isNumber: values.some((row) => row[at] !== null) && values.every((row) => row[at] === null || isNumber(row[at])),
-    isKey: declared.some((one) => one.name === name && one.role !== 'value'),
+    isKey: declared.some((one) => one.name === name && one.role === 'key'),
+    time: declared.find((one) => one.name === name)?.time ?? null,
   }))
   return { columns, rows: values.map((row) => row.map(cellOf)) }
 }

@@ -68,10 +68,10 @@ it('sends a table again when it changes, until /close-query', async () => {
   const events = sql.query('select region, count(*) as n from orders group by region order by n desc emit changes')
   const next = async (): Promise<unknown> => (await events.next()).value as unknown
   const { queryId } = (await next()) as { queryId: string }
-  expect(await next()).toEqual({ type: 'table', total: 1, rows: [{ REGION: 'EU', N: 1 }] })
+  expect(await next()).toEqual({ type: 'table', part: 'first', total: 1, rows: [{ REGION: 'EU', N: 1 }] })
   expect(await next()).toMatchObject({ type: 'caught up', records: 1 })
   await sql.execute(inserts('EU'))
-  expect(await next()).toEqual({ type: 'table', total: 1, rows: [{ REGION: 'EU', N: 2 }] })
+  expect(await next()).toEqual({ type: 'table', part: 'first', total: 1, rows: [{ REGION: 'EU', N: 2 }] })
   expect((await post(`${sql.url}/close-query`, { queryId })).status).toBe(200)
   expect(await next()).toBeUndefined()
 })

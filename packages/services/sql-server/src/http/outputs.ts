@@ -9,7 +9,6 @@ export const DELIMITED_TYPE = 'application/vnd.ksqlapi.delimited.v1'
 export const V1_TYPE = 'application/vnd.ksql.v1+json'
 /** Rows are written in chunks of about this many characters. */
 const CHUNK_LENGTH = 64 * 1024
-const MAX_TABLE_ROWS = 1000
 const MAX_TABLE_LENGTH = 1024 * 1024
 const MAX_NOTES = 20
 
@@ -85,8 +84,8 @@ function ksqlOutput(writer: BodyWriter, format: MessageFormat, isArray: boolean)
     return item(format.row(values, isDeleted))
   }
   return {
-    begin: (queryId, given, ends) => {
-      columns = given
+    begin: (queryId, metadata, ends) => {
+      columns = metadata.columns
       const header = format.header(queryId, columns, ends)
       return writer.write((isArray ? '[' : '') + (endsLines ? item(header) : ksqlText(header)))
     },
@@ -103,18 +102,24 @@ function eventOutput(writer: BodyWriter): FailingOutput {
   const pendingNotes: string[] = []
   let notes = 0
   return {
-    begin: async (queryId, all, ends) => {
-      const columns = all.map(({ name, type, role }) => ({ name, type: typeText(type), role }))
-      await send({ type: 'columns', queryId, columns, ends })
+    begin: async (queryId, { kind, columns: all, timeKinds }, ends) => {
+      const columns = all.map(({ name, type, role }) => ({
+        name,
+        type: typeText(type),
+        role,
+        time: timeKinds.get(name) ?? null,
+      }))
+      await send({ type: 'columns', queryId, kind, columns, ends })
       for (const message of pendingNotes) await send({ type: 'note', message })
     },
     rows: async (rows) => {
       for (const part of toChunks(rows, jsonText, CHUNK_LENGTH))
         await writer.write(`{"type":"rows","rows":[${part.join(',')}]}\n`)
     },
-    table: (rows) => {
-      const [first = []] = toChunks(rows.slice(0, MAX_TABLE_ROWS), jsonText, MAX_TABLE_LENGTH)
-      return writer.write(`{"type":"table","total":${rows.length},"rows":[${first.join(',')}]}\n`)
+    table: ({ rows, total, part }) => {
+      const [fitting = []] = toChunks(part === 'latest' ? rows.toReversed() : rows, jsonText, MAX_TABLE_LENGTH)
+      if (part === 'latest') fitting.reverse()
+      return writer.write(`{"type":"table","total":${total},"part":"${part}","rows":[${fitting.join(',')}]}\n`)
     },
     caughtUp: ({ topic, records, existing }) => send({ type: 'caught up', topic, records, existing }),
     note: (text) => {

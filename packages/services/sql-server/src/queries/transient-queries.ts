@@ -5,13 +5,14 @@ import { KafkaError } from '@ottla/client'
 import type { Quota } from '@ottla/http/light'
 import {
   type Catalog,
-  type Column,
   type JsonObject,
   type Progress,
   pull,
   Query,
+  type ResultMetadata,
   SqlError,
   type Statement,
+  type TableSnapshot,
 } from '@ottla/sql'
 import type { Call } from '../call.ts'
 import { ServerError } from '../errors.ts'
@@ -24,13 +25,14 @@ type Select = Extract<Statement, { type: 'select' }>
 
 /** The minimum interval between snapshots of a changing table. */
 const TABLE_INTERVAL_MS = 250
+const MAX_TABLE_ROWS = 1000
 
 /** Writes query results in one response format. */
 export interface Output {
-  readonly begin: (queryId: string, columns: readonly Column[], ends: boolean) => Promise<void>
+  readonly begin: (queryId: string, metadata: ResultMetadata, ends: boolean) => Promise<void>
   readonly rows: (rows: readonly JsonObject[]) => Promise<void>
   /** If it is missing, `rows` gets each change of a table. */
-  readonly table?: (rows: readonly JsonObject[]) => Promise<void>
+  readonly table?: (snapshot: TableSnapshot) => Promise<void>
   readonly caughtUp?: (progress: Progress) => Promise<void>
   readonly note?: (message: string) => void
   /** `isAtLimit` is true if an unbounded query has ended. */
@@ -72,7 +74,7 @@ export class TransientQueries {
       const catalog = await catalogFor(namesIn(statement), call)
       const found = await fromStore(statement, catalog, call)
       if (found !== null) {
-        await output.begin(queryId, found.columns, true)
+        await output.begin(queryId, found, true)
         await output.rows(found.rows)
         return await output.end(false)
       }
@@ -82,7 +84,7 @@ export class TransientQueries {
       })
       if (!query.ends && query.table !== null && output.table === undefined)
         throw new SqlError('"order by" is not possible with "emit changes" here, because rows cannot be retracted')
-      await output.begin(queryId, query.columns, query.ends)
+      await output.begin(queryId, query, query.ends)
       await send(query, call, output)
       if (signal.aborted && signal.reason !== null) throw signal.reason
       await output.end(!query.ends && !signal.aborted)
@@ -156,10 +158,10 @@ async function send(query: Query, { signal, caller }: Call, output: Output): Pro
     while (isChanged && !isOver) {
       isChanged = false
       const beganMs = clock.monotonic()
-      const rows = table!.rows()
+      const snapshot = query.snapshot(MAX_TABLE_ROWS)
       // Sorting a large table must not take most of the time.
       const pauseMs = Math.max(TABLE_INTERVAL_MS, 10 * (clock.monotonic() - beganMs))
-      await output.table!(rows)
+      await output.table!(snapshot)
       await sleep(clock, pauseMs)
     }
     sending = null
@@ -170,7 +172,7 @@ async function send(query: Query, { signal, caller }: Call, output: Output): Pro
     if (isChanged) sending ??= sendTables()
   }
   const caughtUp = async (progress: Progress): Promise<void> => {
-    if (table !== null) await (ends ? output.rows : output.table!)(table.rows())
+    if (table !== null) await (ends ? output.rows(table.rows()) : output.table!(query.snapshot(MAX_TABLE_ROWS)))
     await output.caughtUp?.(progress)
   }
   try {

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest'
-import type { SqlResult } from '../../../src/sql-types.ts'
+import type { SqlColumn, SqlResult } from '../../../src/sql-types.ts'
 import { chartOf, type LineChart, measuresOf } from './chart.ts'
 
 type Row = (string | number | null)[]
+
+const TIME_KINDS: Record<string, SqlColumn['time']> = { WINDOWSTART: 'window', ROWTIME: 'record' }
 
 /** The columns are the keys, followed by the measure `n`. */
 function result(keys: string[], ...rows: Row[]): SqlResult {
@@ -10,9 +12,10 @@ function result(keys: string[], ...rows: Row[]): SqlResult {
     name,
     isNumber: typeof rows[0]![index] === 'number',
     isKey: name !== 'n',
+    time: TIME_KINDS[name] ?? null,
   }))
   const cells = rows.map((row) => row.map((cell) => (cell === null ? null : String(cell))))
-  return { columns, rows: cells, total: rows.length, kind: 'table', isCaughtUp: true }
+  return { columns, rows: cells, total: rows.length, kind: 'table', isTable: true, isCaughtUp: true }
 }
 
 function withValueColumn(rows: SqlResult, name: string): SqlResult {
@@ -47,12 +50,12 @@ it('draws the eight series with the largest magnitude', () => {
 
 it('keeps rows that share a timestamp, and does not mistake ids for series', () => {
   const rows = result(['ROWTIME', 'id'], [9, 'c', 3], [null, 'd', 4], [5, 'b', 2], [5, 'a', 1])
-  const stream = { ...withValueColumn(rows, 'ROWTIME'), kind: 'newest' } as const
+  const stream = { ...withValueColumn(rows, 'ROWTIME'), kind: 'newest', isTable: false } as const
   expect(chartOf(stream, 'n')).toMatchObject({ xs: [5, 5, 9], series: [{ values: [1, 2, 3] }] })
 })
 
 it('numbers the rows of a stream', () => {
-  const stream = { ...result([], [3], [2]), kind: 'newest', total: 500 } as const
+  const stream = { ...result([], [3], [2]), kind: 'newest', isTable: false, total: 500 } as const
   expect(chartOf(stream, 'n')).toMatchObject({ timeColumn: null, xs: [499, 500], series: [{ values: [2, 3] }] })
 })
 
@@ -69,7 +72,7 @@ const sparse = result(['day', 'region'], [DAYS[0], 'EU', 1], [DAYS[0], 'US', 50]
 
 it.each([
   ['a date in "group by"', { ...sparse, kind: 'whole' } as const],
-  ['a renamed window bound', withValueColumn(sparse, 'day')],
+  ['a formatted window bound', withValueColumn(sparse, 'day')],
 ])('draws a line per group for %s', (_, rows) => {
   expect(chartOf(rows, 'n')).toMatchObject({
     series: [

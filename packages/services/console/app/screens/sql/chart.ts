@@ -1,13 +1,11 @@
 /** Derives a chart from the columns of a query result. */
-import type { SqlResult } from '../../../src/sql-types.ts'
+import type { SqlColumn, SqlResult } from '../../../src/sql-types.ts'
 import { parseDateTimeInput } from '../../format.ts'
 
 const MAX_BARS = 20
 /** More colors would be hard to tell apart. */
 const MAX_SERIES = 8
 const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d[\d:.]*)(Z|[+-]\d\d:\d\d)?)?$/
-const EPOCH_COLUMN = /^(?:window_?(?:start|end)|rowtime)$/i
-const WINDOW_BOUND = /^window_?(?:start|end)$/i
 
 export interface BarChart {
   readonly type: 'bars'
@@ -38,20 +36,23 @@ interface Point {
   readonly value: number | null
 }
 
+/** Which rows a truncated result shows. */
+export function shownPart({ kind }: SqlResult): 'first' | 'latest' {
+  return kind === 'newest' || kind === 'windows' ? 'latest' : 'first'
+}
+
 /** The columns that a chart can show. */
 export function measuresOf({ columns }: SqlResult): string[] {
-  return columns
-    .filter(({ name, isNumber, isKey }) => isNumber && !isKey && !EPOCH_COLUMN.test(name))
-    .map(({ name }) => name)
+  return columns.filter(({ isNumber, isKey, time }) => isNumber && !isKey && time === null).map(({ name }) => name)
 }
 
 /** Uses lines for streams and for rows with a time, and bars otherwise. */
 export function chartOf(result: SqlResult, measure: string): BarChart | LineChart {
-  const { columns, rows, kind, total } = result
+  const { columns, rows, kind, isTable, total } = result
   const measureIndex = columns.findIndex(({ name }) => name === measure)
-  const time = findTimeColumn(result)
+  const axis = findTimeColumn(result)
   const dimensions = columns.filter(
-    ({ name, isNumber, isKey }) => (isKey || !isNumber) && name !== time?.name && !WINDOW_BOUND.test(name),
+    ({ name, isNumber, isKey, time }) => (isKey || !isNumber) && name !== axis?.name && time !== 'window',
   )
   const keys = dimensions.filter(({ isKey }) => isKey)
   const labelIndexes = (keys.length > 0 ? keys : dimensions).map((column) => columns.indexOf(column))
@@ -59,54 +60,55 @@ export function chartOf(result: SqlResult, measure: string): BarChart | LineChar
     const value = Number(row[measureIndex] ?? Number.NaN)
     return {
       label: labelIndexes.map((column) => row[column] ?? 'null').join(', '),
-      x: time?.times[index] ?? total - index,
+      x: axis?.times[index] ?? total - index,
       value: Number.isFinite(value) ? value : null,
     }
   })
   const groupCount = new Set(points.map(({ label }) => label)).size
-  const comparesGroups = time === null || (groupCount > 1 && new Set(time.times).size === 1)
+  const comparesGroups = axis === null || (groupCount > 1 && new Set(axis.times).size === 1)
   if (kind !== 'newest' && comparesGroups) {
-    const bars = points.slice(0, MAX_BARS).map(({ label, value }, index) => ({
-      label: labelIndexes.length === 0 ? `Row ${index + 1}` : label,
-      value,
-    }))
+    const bars = (kind === 'windows' ? points.slice(-MAX_BARS) : points.slice(0, MAX_BARS)).map(
+      ({ label, value }, index) => ({
+        label: labelIndexes.length === 0 ? `Row ${index + 1}` : label,
+        value,
+      }),
+    )
     return { type: 'bars', bars }
   }
   if (kind === 'newest') points.reverse()
-  const isWindowed = time !== null && WINDOW_BOUND.test(time.name)
-  const isGrouped = isWindowed || time?.isKey === true || (kind === 'table' && keys.length > 0)
+  const isWindowed = axis?.time === 'window'
+  const isGrouped = isWindowed || axis?.isKey === true || (isTable && keys.length > 0)
   // Mostly unique labels, such as ids, identify rows rather than series.
-  const hasSeries = labelIndexes.length > 0 && time !== null && (isGrouped || groupCount <= rows.length / 2)
+  const hasSeries = labelIndexes.length > 0 && (isGrouped || (axis !== null && groupCount <= rows.length / 2))
   const groups = Map.groupBy(
     points.filter(({ x }) => !Number.isNaN(x)).toSorted((a, b) => a.x - b.x),
     ({ label }) => (hasSeries ? label : measure),
   )
   return {
     type: 'lines',
-    timeColumn: time?.name ?? null,
+    timeColumn: axis?.name ?? null,
     totalSeries: groups.size,
     ...align(largest(groups), isWindowed),
   }
 }
 
 /** Prefers a window bound. The time of a null cell is NaN. */
-function findTimeColumn(result: SqlResult): { name: string; isKey: boolean; times: number[] } | null {
+function findTimeColumn(result: SqlResult): (SqlColumn & { times: number[] }) | null {
   const { columns, rows } = result
   const isSummary = summarizesGroups(result)
-  const candidates = columns.flatMap(({ name, isNumber, isKey }, column) => {
+  const candidates = columns.flatMap((column, at) => {
     // A value such as `max(_time)` describes a group, and is not an axis.
-    if (isSummary && !isKey && !WINDOW_BOUND.test(name)) return []
-    const times = rows.map((row) => parseTime(row[column] ?? null, isNumber && EPOCH_COLUMN.test(name)))
-    const isTime = times.every((time, index) => !Number.isNaN(time) || rows[index]![column] === null)
-    return isTime && times.some(Number.isFinite) ? [{ name, isKey, times }] : []
+    if (isSummary && !column.isKey && column.time !== 'window') return []
+    const times = rows.map((row) => parseTime(row[at] ?? null, column.isNumber && column.time !== null))
+    const isTime = times.every((time, index) => !Number.isNaN(time) || rows[index]![at] === null)
+    return isTime && times.some(Number.isFinite) ? [{ ...column, times }] : []
   })
-  return candidates.find(({ name }) => WINDOW_BOUND.test(name)) ?? candidates[0] ?? null
+  return candidates.find(({ time }) => time === 'window') ?? candidates[0] ?? null
 }
 
-/** True for one row per key. A finished query with more keys than bars is more likely a list of events. */
-function summarizesGroups({ columns, rows, kind }: SqlResult): boolean {
-  const mayBeGroups = kind === 'table' || (kind === 'whole' && rows.length <= MAX_BARS)
-  if (!mayBeGroups || !columns.some(({ isKey }) => isKey)) return false
+/** True for a table with one row per key. Windows and changelogs repeat their keys. */
+function summarizesGroups({ columns, rows, isTable }: SqlResult): boolean {
+  if (!isTable || !columns.some(({ isKey }) => isKey)) return false
   const keys = rows.map((row) => JSON.stringify(row.filter((_, column) => columns[column]!.isKey)))
   return new Set(keys).size === rows.length
 }

@@ -7,7 +7,7 @@ import { useChartCursor } from '../../components/chart/cursor.ts'
 import { Plot } from '../../components/chart/plot.tsx'
 import { integerTicks, positionBetween, timeTicks, valueScale } from '../../components/chart/scale.ts'
 import { exact, formatTimestamp, UNKNOWN } from '../../format.ts'
-import { type BarChart, chartOf, type LineChart, measuresOf } from './chart.ts'
+import { type BarChart, chartOf, type LineChart, measuresOf, shownPart } from './chart.ts'
 
 const SCIENTIFIC = new Intl.NumberFormat('en', { notation: 'scientific' })
 const COMPACT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
@@ -49,11 +49,10 @@ export function ResultChart({ result }: { readonly result: SqlResult }): VNode |
   )
 }
 
-function describeOmissions(chart: BarChart | LineChart, { rows, total, kind }: SqlResult): string {
-  const charted = chart.type === 'bars' ? chart.bars.length : rows.length
+function describeOmissions(chart: BarChart | LineChart, result: SqlResult): string {
+  const charted = chart.type === 'bars' ? chart.bars.length : result.rows.length
   const notes: string[] = []
-  if (charted < total)
-    notes.push(`Only the ${kind === 'newest' ? 'latest' : 'first'} ${exact(charted)} rows are charted.`)
+  if (charted < result.total) notes.push(`Only the ${shownPart(result)} ${exact(charted)} rows are charted.`)
   if (chart.type === 'lines' && chart.totalSeries > chart.series.length)
     notes.push(`Showing the ${chart.series.length} largest of ${exact(chart.totalSeries)} series.`)
   return notes.join(' ')

@@ -2,11 +2,12 @@
 import type { VNode } from 'preact'
 import type { SqlResult } from '../../../src/sql-types.ts'
 import { exact, plural } from '../../format.ts'
+import { shownPart } from './chart.ts'
 import { ResultChart } from './result-chart.tsx'
 
 export function Result({ result, isRunning }: { readonly result: SqlResult; readonly isRunning: boolean }): VNode {
   const { columns, rows, total, kind, isCaughtUp } = result
-  const part = { whole: '', first: 'the first', table: 'the first', newest: 'the latest' }[kind]
+  const part = `the ${shownPart(result)}`
   const amount = kind === 'first' ? `Showing ${part} ${exact(rows.length)} rows` : plural(total, 'row')
   return (
     <section aria-labelledby="result">

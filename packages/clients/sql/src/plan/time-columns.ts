@@ -1,0 +1,22 @@
+/** Recognizes result columns that hold times. Their types do not tell, because ksqlDB's times are BIGINTs. */
+import type { Expression } from '../language/syntax.ts'
+
+/** The bound of a window, or the timestamp of a record. */
+export type TimeKind = 'window' | 'record'
+
+/** Aggregates that return one of their inputs. */
+const SELECTORS = new Set(['min', 'max', 'earliest_by_offset', 'latest_by_offset'])
+
+/** Also accepts the prefix that a join adds, and the names that derived tables conventionally use. */
+export function timeKindOfName(name: string): TimeKind | null {
+  if (/(?:^|_)window_?(?:start|end)$/i.test(name)) return 'window'
+  return /(?:^|_)rowtime$/i.test(name) ? 'record' : null
+}
+
+export function timeKindOf(expression: Expression): TimeKind | null {
+  if (expression.type === 'column') return timeKindOfName(expression.path.at(-1)!)
+  if (expression.type !== 'call' || expression.args.length !== 1) return null
+  const inner = timeKindOf(expression.args[0]!)
+  if (expression.name === 'from_unixtime') return inner
+  return inner !== null && SELECTORS.has(expression.name) ? 'record' : null
+}
