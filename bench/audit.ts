@@ -22,7 +22,7 @@ export async function audit(work: string, pairs: number, drive: Drive, out: stri
     `Written by \`npm run bench:features\`; do not edit. Ottla with \`ottla.audit.topic\`, in percent of Ottla without it, in ${pairs} pairs. The goal is to lose less than 2 % of the throughput.`,
     '',
     `- Throughput of a producer and then a consumer, with records of 1 KiB: ${spread(ratios.map((one) => one.mbPerSecond))}`,
-    `- Processor time of the broker for single records at 10,000 a second: ${spread(ratios.map((one) => one.seconds))}`,
+    `- Broker CPU time for single records at 10,000 a second: ${spread(ratios.map((one) => one.seconds))}`,
   ])
 }
 

@@ -132,7 +132,7 @@ writeSection(options.out, '## Soak test', [
   `Meanwhile ${grouped(clients)} clients came and went, each with its own topic, group and transactional id. The table shows the median of each quarter, for the node with the largest value.`,
   '',
   table(
-    ['', 'first quarter', 'second', 'third', 'last', 'grew by more than a tenth since the second'],
+    ['', 'First quarter', 'Second', 'Third', 'Last', 'Grew by more than a tenth since the second'],
     summaries.map(({ name, quarters, hasGrown }) => [name, ...quarters.map(digits), hasGrown ? 'yes' : '-']),
   ),
 ])

@@ -55,7 +55,7 @@ try {
   for (let round = 0; round < ROUNDS; round++) {
     for (const { dir, entry, times } of candidates) times.push(importMs(dir, entry))
   }
-  console.log('| import | installed | minified bundle | with gzip | import time |\n| --- | --- | --- | --- | --- |')
+  console.log('| Import | Installed | Minified bundle | With gzip | Import time |\n| --- | --- | --- | --- | --- |')
   for (const { dir, entry, times } of candidates) {
     const bundle = await bundleOf(dir, entry)
     const sizes = [bundle, gzipSync(bundle)].map(({ length }) => `${Math.round(length / 1000)} kB`)

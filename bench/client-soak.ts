@@ -99,11 +99,11 @@ const [before, after] = [quarter(1), quarter(3)]
 const grown = (['heap', 'external', 'rss'] as const).filter((key) => after[key] > 1.1 * before[key] + 1)
 const verdict = grown.length === 0 ? 'The memory is flat.' : `This has grown: ${grown.join(', ')}.`
 console.log(`second quarter: ${text(before)}\nlast quarter:   ${text(after)}\n${verdict}`)
-writeSection(options.out, '## Memory of the client', [
+writeSection(options.out, '## Client memory', [
   'Written by `bench/client-soak.ts`; do not edit. One process sends and reads records of 100 bytes at a steady rate:',
   `${rate} a second for ${minutes} minutes, ${sent} in all. Each number is the median of a quarter of this time, after garbage collections.`,
   '',
-  '| | heap, MB | external, MB | rss, MB |',
+  '| | Heap, MB | External, MB | RSS, MB |',
   '| --- | --- | --- | --- |',
   ...(
     [

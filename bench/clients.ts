@@ -174,13 +174,13 @@ async function compareCalls(server: RunningServer): Promise<void> {
   }
   writeSection(options.out, '## Client', [
     'Written by `npm run bench:clients`; do not edit. Each client runs in a process of its own, in turn, with the same broker:',
-    `${broker}. Records have 100 bytes, all settings are the defaults. Median of several rounds, in thousand records a second. In brackets: processor time of the`,
+    `${broker}. Records are 100 bytes, and all settings are defaults. Median of several rounds, in thousands of records per second. In brackets: CPU time of the`,
     'client for each record in µs. The last columns are the ratios of `ottla` to KafkaJS (goal: 2.5) and to `@platformatic/kafka` (goal: 1.2).',
     'In the first two rows each client waits for the broker most of the time. A bare socket, which only repeats the same bytes, shows the limit for every client.',
     'With single records, even this socket is only about 2.5 times as fast as KafkaJS. So a client that must also build requests and read responses cannot reach that goal.',
     'Rows can be from different days, so compare only the numbers in one row.',
     '',
-    `| | ${clients.map(([name]) => `\`${name}\``).join(' | ')} | to KafkaJS | to platformatic |`,
+    `| | ${clients.map(([name]) => `\`${name}\``).join(' | ')} | To KafkaJS | To platformatic |`,
     `| --- |${' --- |'.repeat(clients.length + 2)}`,
     ...rows,
   ])
@@ -226,7 +226,7 @@ async function compareScaling(server: RunningServer): Promise<void> {
     }
   }
   const table = [
-    `| | partitions | ${drivers.map(({ name }) => `\`${name}\``).join(' | ')} |`,
+    `| | Partitions | ${drivers.map(({ name }) => `\`${name}\``).join(' | ')} |`,
     `| --- | --- |${' --- |'.repeat(drivers.length)}`,
   ]
   console.log(table[0])

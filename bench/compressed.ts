@@ -1,5 +1,5 @@
 /**
- * A producer that sends the same prepared batches again and again, so that it needs nearly no processor time itself. It
+ * A producer that sends the same prepared batches again and again, so that it uses almost no CPU time itself. It
  * shows how much the server works for compressed batches. All numbers are for the uncompressed size.
  */
 import { once } from 'node:events'
@@ -73,7 +73,7 @@ export async function compressed(work: string, pairs: number, file: string): Pro
   rows.push({ what, policy, better: 'more', goal: null, ...both(({ pinned }) => pinned.rate) })
   const loop = CODECS.map((codec) => `${digits(median(both((figures) => figures[codec].loop).ottla))} s with ${codec}`)
   const text = [
-    'The client repeats prepared batches, so it needs nearly no processor time. All numbers are for the uncompressed size.',
+    'The client repeats prepared batches, so it uses almost no CPU time. All numbers are for the uncompressed size.',
     `Other threads check compressed batches. For each GB, the event loop of Ottla works ${loop.join(', ')}.`,
   ]
   writeRows(file, '## Compressed batches', text, rows)

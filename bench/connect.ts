@@ -56,17 +56,17 @@ export async function connect(work: string, pairs: number, out: string): Promise
         rates.ottla.map((one) => one[at]!),
       )
     writeSection(out, '## Connect and schema registry', [
-      `Written by \`npm run bench:features -- --only connect\`; do not edit. The worker of Apache Kafka 4.4.0 and that of Ottla in alternation (pairs: ${pairs}), with the same broker of Ottla.`,
-      `Each copies ${LINES.toLocaleString('en')} lines of ${LINE_BYTES} bytes with \`StringConverter\`, after a first copy that does not count.`,
+      `Written by \`npm run bench:features -- --only connect\`; do not edit. The worker of Apache Kafka 4.4.0 and that of Ottla in alternation (pairs: ${pairs}), against the same Ottla broker.`,
+      `Each copies ${LINES.toLocaleString('en')} lines of ${LINE_BYTES} bytes with \`StringConverter\`, after an unmeasured warm-up copy.`,
       '',
-      '| thousand records a second | Apache Kafka | Ottla | ratio |',
+      '| Thousand records per second | Apache Kafka | Ottla | Ratio |',
       '| --- | --- | --- | --- |',
       row('from a file into a topic', 0),
       row('from a topic into a file', 1),
       '',
-      `Apache Kafka has no schema registry. So the comparison is a server of Node that only sends a fixed response. One program asks on ${CONNECTIONS} connections.`,
+      `Apache Kafka has no schema registry, so the baseline is a Node server that returns a fixed response. One client sends requests on ${CONNECTIONS} connections.`,
       '',
-      '| thousand look-ups a second | fixed response | Ottla | ratio |',
+      '| Thousand lookups per second | Fixed response | Ottla | Ratio |',
       '| --- | --- | --- | --- |',
       await lookUps(broker.bootstrap, pairs),
     ])

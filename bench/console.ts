@@ -26,7 +26,7 @@ writeSection(values.out, '## Console', [
   `Written by \`node_modules/.bin/node bench/console.ts\`; do not edit. All programs share ${cpus().length} processors, and Chromium has no graphics card.`,
   `The load of the machine was ${load} before the start. The numbers are medians of ${ATTEMPTS} attempts.`,
   '',
-  '| | result | goal |',
+  '| | Result | Goal |',
   '| --- | --- | --- |',
   ...(await pageRows()),
 ])

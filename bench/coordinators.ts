@@ -37,7 +37,7 @@ export function transactions(work: string, pairs: number, page: string): Promise
     heading: '## Transactions',
     text: [
       `The client is franz-go. Each transaction writes one record to each of two partitions. Before the measurement, each server has committed ${WARM_UP_TRANSACTIONS}.`,
-      "Apache Kafka pauses for 20 ms if a producer's last transaction is not complete yet. Ottla goes on as soon as it is. This counts most with few producers.",
+      "Apache Kafka pauses for 20 ms if a producer's last transaction is not complete yet. Ottla continues as soon as it completes. This matters most with few producers.",
       'With 100 producers, Apache Kafka can still become faster after this warm-up, so that ratio is the least certain one.',
     ],
     partitions: 2,
@@ -60,7 +60,7 @@ export function largeGroups(work: string, pairs: number, page: string): Promise<
   return compare(work, pairs, page, {
     heading: '## Large groups',
     text: [
-      `${MEMBERS} clients of franz-go start at once, and join a new group. The group is stable when each of them has one partition.`,
+      `${MEMBERS} franz-go clients start at once, and join a new group. The group is stable when each of them has one partition.`,
       'With the classic protocol, both servers wait twice for `group.initial.rebalance.delay.ms`, which is 6 s in all. With KIP-848, Ottla lets a member',
       'that waits for partitions ask again after 0.5 s, and Apache Kafka after 5 s.',
     ],

@@ -43,9 +43,9 @@ export async function gateway(work: string, pairs: number, out: string): Promise
   writeSection(out, '## Gateway', [
     `Written by \`npm run bench:features\`; do not edit. \`ottla gateway\` without a login, in ${pairs} runs. The broker and the load are on the same machine.`,
     '',
-    `- Memory in MB with 10,000 listeners that have each got ${EVENTS} events (goal: at most 300): ${spread(runs.map((one) => one.megabytes))}`,
+    `- Memory in MB with 10,000 listeners that have each received ${EVENTS} events (goal: at most 300): ${spread(runs.map((one) => one.megabytes))}`,
     `- Produce requests a second, with one record each, on ${SENDERS} connections: ${spread(runs.map((one) => one.own))}`,
-    `- The same in percent of a Node server that only answers (goal: 50): ${spread(runs.map((one) => (100 * one.own) / one.bare))}`,
+    `- The same rate as a percentage of a bare Node server (goal: 50): ${spread(runs.map((one) => (100 * one.own) / one.bare))}`,
   ])
 }
 

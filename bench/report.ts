@@ -23,7 +23,7 @@ export function performancePage(file: string, rows: readonly Row[], keepOthers: 
     'Written by `npm run bench:features`; do not edit. Apache Kafka 4.4.0 (1 GiB heap, its own defaults) and Ottla in alternation on one',
     `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), both used by the same client. Median of the runs, with minimum and maximum in`,
     'brackets. The ratio is Ottla to Kafka, the median of the pairs. Compare the ratios: the other numbers depend on the machine.',
-    'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench:features -- --only NAME` measures a part of them again.',
+    'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench:features -- --only NAME` reruns a subset.',
     '',
     ...TABLE_HEAD,
     ...table.values(),
@@ -31,13 +31,13 @@ export function performancePage(file: string, rows: readonly Row[], keepOthers: 
 }
 
 const TABLE_HEAD = [
-  '| | flush policy | Apache Kafka | Ottla | ratio | goal | runs |',
+  '| | Flush policy | Apache Kafka | Ottla | Ratio | Goal | Runs |',
   '| --- | --- | --- | --- | --- | --- | --- |',
 ]
 
 /** Writes a section with the same columns as the one about the broker, for rows that need an explanation. */
 export function writeRows(file: string, heading: string, text: readonly string[], rows: readonly Row[]): void {
-  const origin = `Written by \`npm run bench:features\`; do not edit. The servers and the columns are as under "Broker".`
+  const origin = `Written by \`npm run bench:features\`; do not edit. The servers and columns are described under "Broker".`
   writeSection(file, heading, [origin, ...text, '', ...TABLE_HEAD, ...rows.map(rowText)])
 }
 

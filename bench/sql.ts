@@ -154,14 +154,14 @@ try {
   writeSection(options.out, '## SQL', [
     'Written by `node bench/sql.ts`; do not edit. Persistent queries and hand-written topologies for Kafka Streams 4.4.0 with Jackson, in alternation on the same Ottla broker.',
     `Each reads ${grouped(bids.length)} JSON bids from one partition, with one thread, exactly-once processing, state on disk and no record cache. Every output value is verified.`,
-    'Each run is a new process. The rate excludes the first quarter of the output, whereas the CPU time includes start-up and JIT compilation.',
+    'Each run is a new process. The rate excludes the first quarter of the output, whereas the CPU time includes startup and JIT compilation.',
     'The numbered queries follow Nexmark, but use fewer columns and our own generator, so they are not comparable with published Nexmark results.',
     '',
-    '| | | Kafka Streams | Ottla | ratio | goal | runs |',
+    '| | | Kafka Streams | Ottla | Ratio | Goal | Runs |',
     '| --- | --- | --- | --- | --- | --- | --- |',
     ...rows.map(rowText),
     '',
-    `As a transient \`select\` over ${grouped(TRANSIENT_BIDS)} bids, the \`GROUP BY\` takes ${spread(transient)} CPU seconds in a new process, excluding start-up. The goal is 1 s.`,
+    `As a transient \`select\` over ${grouped(TRANSIENT_BIDS)} bids, the \`GROUP BY\` takes ${spread(transient)} CPU seconds in a new process, excluding startup. The goal is 1 s.`,
   ])
 } finally {
   await broker.kill()

@@ -155,10 +155,10 @@ try {
     if (wanted.length === 0) return
     writeSection(options.out, heading, [
       `Written by \`node bench/streams.ts\`; do not edit. Kafka Streams 4.4.0 with RocksDB and \`ottla/streams\` with \`stateDir\`, in alternation.`,
-      'Both have one thread and `at_least_once`, and use the same Ottla broker on this machine.',
+      'Both run with one thread and `at_least_once`, and use the same Ottla broker on this machine.',
       ...text,
       '',
-      '| | values | Kafka Streams | Ottla | ratio | goal | runs |',
+      '| | Values | Kafka Streams | Ottla | Ratio | Goal | Runs |',
       '| --- | --- | --- | --- | --- | --- | --- |',
       ...wanted.map(rowText),
     ])
@@ -168,12 +168,12 @@ try {
     rows.filter(({ better }) => better === 'more'),
     [
       `The filter reads ${MANY} records, the counts ${LEFT}, and the join ${LEFT + RIGHT}. The first quarter is not measured. A record has 100 bytes and one of ${KEYS} keys.`,
-      'Both have their defaults: a record cache of 10 MiB, and a commit every 30 s. All keys of the count fit into the cache, so its rows show no writes. The windows do not fit.',
+      'Both use their defaults: a record cache of 10 MiB, and a commit every 30 s. All keys of the count fit into the cache, so its rows show no writes. The windows do not fit.',
       "With Avro, Ottla uses its serde with a registry. Java uses `GenericRecord` of Apache Avro without a registry, because Maven Central does not have Confluent's serde.",
     ],
   )
   write(
-    '## Restoring the state of streams',
+    '## Streams state restoration',
     rows.filter(({ better }) => better === 'less'),
     [
       `The directory is empty, and the changelog has ${STATE} keys in random order.`,

@@ -28,9 +28,9 @@ interface Metric extends Panel {
 
 const METRICS: readonly Metric[] = [
   { key: 'p99Ms', title: 'p99 latency', unit: 'ms', better: 'lower', target: 1.25 },
-  { key: 'megabytesPerSecond', title: 'throughput', unit: 'MB/s', better: 'higher', target: 1.2 },
+  { key: 'megabytesPerSecond', title: 'Throughput', unit: 'MB/s', better: 'higher', target: 1.2 },
   { key: 'cpuMicrosPerRecord', title: 'CPU per record', unit: 'µs', better: 'lower', target: 0.8 },
-  { key: 'rssMegabytes', title: 'memory', unit: 'MiB', better: 'lower', target: 0.5 },
+  { key: 'rssMegabytes', title: 'Memory', unit: 'MiB', better: 'lower', target: 0.5 },
 ]
 const SATURATED_PERCENT = 90
 const CHART_ALT =
@@ -123,9 +123,9 @@ function overview(rows: readonly WorkloadResult[], chartPath: string): string {
   }
   const header = [
     'Ottla / Kafka',
-    'offered records/s',
+    'Offered records/s',
     ...METRICS.map(({ title, unit }) => `${title}, ${unit}`),
-    'notes',
+    'Notes',
   ]
   const lines = rows.map((row) => [
     row.workload.title,
@@ -149,20 +149,20 @@ ${table(header, lines)}`
 /** Every figure, with a line per workload and system. */
 export function detailTable(rows: readonly WorkloadResult[]): string {
   const header = [
-    'row',
-    'system',
-    'records/s',
+    'Row',
+    'System',
+    'Records/s',
     'MB/s',
     'p50, ms',
     'p99, ms',
     'p99.9, ms',
-    'slowest probe flush, ms',
-    'cores',
+    'Slowest probe flush, ms',
+    'Cores',
     'RSS, MiB',
-    'machine CPU',
-    'failed / missing',
-    'rounds',
-    'warm-up, s',
+    'Machine CPU',
+    'Failed / missing',
+    'Rounds',
+    'Warm-up, s',
   ]
   const warmUpText = ({ seconds, capped }: WarmUp): string => `${Math.round(seconds)}${capped ? ' (limit)' : ''}`
   const lines = rows.flatMap((row) =>
@@ -226,18 +226,18 @@ function parameterTable(rows: readonly WorkloadResult[]): string {
   })
   return table(
     [
-      'row',
-      'offered records/s',
-      'partitions',
-      'replicas',
-      'producers',
-      'groups',
-      'record, bytes',
-      'batch limit, bytes',
-      'linger, ms',
-      'flush floor p50 / p99, ms',
-      'measured',
-      'details',
+      'Row',
+      'Offered records/s',
+      'Partitions',
+      'Replicas',
+      'Producers',
+      'Groups',
+      'Record, bytes',
+      'Batch limit, bytes',
+      'Linger, ms',
+      'Flush floor p50 / p99, ms',
+      'Measured',
+      'Details',
     ],
     lines,
   )
@@ -267,7 +267,7 @@ function targetTable(rows: readonly WorkloadResult[]): string {
     const lists = [missed, unclear].map((list) => list.join('; ') || 'none')
     return [title, `${better === 'higher' ? 'at least' : 'at most'} ${target}`, ...lists]
   })
-  return table(['metric', 'target ratio to Kafka', 'missed', 'met by the median, but the rounds overlap'], lines)
+  return table(['Metric', 'Target ratio to Kafka', 'Missed', 'Met by the median, but the rounds overlap'], lines)
 }
 
 function performancePage(rows: readonly WorkloadResult[]): string {
@@ -295,7 +295,7 @@ ${targetTable(rows)}
 - **Rounds.** A figure is the median of consecutive rounds, typically ${median(rounds.map(({ length }) => length))} of ${Math.round(medianOf(rounds.flat(), 'seconds'))} s. Short rounds can miss rare pauses, including the kernel's delayed writeback of Kafka's data.
 - **Warm-up.** Each workload runs until CPU per record, p50 and p99 stop improving and the JVM's compiler is nearly idle. Where a time limit ended the warm-up first,
   the row says so, and that system may do better after a longer one.
-- **Saturation.** A row is labelled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
+- **Saturation.** A row is labeled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
 - **The flush floor.** A bare 4 KiB append with \`fdatasync\` takes ${floor('p50Ms')} ms on this disk, and ${floor('p99Ms')} ms at p99. Ottla's latency includes at least one flush.
   One writer that flushes appends of 8 MiB reaches ${floor('megabytesPerSecond')} MB/s. In the peak rows, Ottla must wait for the disk, whereas Kafka can run ahead of it in the page cache.
   In rows with a fixed rate, for either system, a probe also flushes 4 KiB up to 20 times per second. The full results list its slowest flush: a stall of the disk delays Ottla's acknowledgements by as much.
@@ -308,7 +308,7 @@ ${targetTable(rows)}
   ${Object.entries(CLEANUP_SETTINGS).map(settingText).join(', ')} (so that deletion happens within a run),
   \`group.initial.rebalance.delay.ms=0\` and three partitions per internal topic (so that groups start quickly), and \`min.insync.replicas=2\` with three nodes.
 
-## Repeat it
+## Reproduce the results
 
 You need Linux, Java 17, Maven, Go, about 40 GB of free disk space and an otherwise idle machine. This command measures all rows and rewrites this page:
 
@@ -316,6 +316,6 @@ You need Linux, Java 17, Maven, Go, about 40 GB of free disk space and an otherw
 npm run bench
 \`\`\`
 
-[The benchmark's README](../bench/README.md) lists its options. [More results](../bench/results.md) cover start-up, failover, clients, Streams, transactions and tiered storage.
+[The benchmark's README](../bench/README.md) lists its options. [More results](../bench/results.md) cover startup, failover, clients, Streams, transactions and tiered storage.
 `
 }

@@ -15,12 +15,12 @@ export function writeSizing(page: string, results: Results): void {
     `Measured on one broker with the default durability and one consumer group, on a machine with ${[...new Set(rows.map(({ machine }) => machine))].join('; ')}.`,
     "Each figure is the broker's entire CPU time, for producing and consuming, under a load that this unit dominates. The figures therefore overlap, and their sum overestimates.",
     '',
-    table(['unit', 'CPU time, µs', 'load'], cpuCosts(results)),
+    table(['Unit', 'CPU time, µs', 'Load'], cpuCosts(results)),
     '',
     'Memory is the growth of the resident set of a new broker, including heap that V8 has reserved. Socket buffers and the page cache are extra.',
     '',
     table(
-      ['unit', 'memory, KiB', 'file descriptors', 'measured with'],
+      ['Unit', 'Memory, KiB', 'File descriptors', 'Measured with'],
       Object.entries(results.footprints).map(([name, { kilobytes, descriptors, count }]) => [
         name.replace('cost-', 'idle '),
         digits(kilobytes),
@@ -40,12 +40,12 @@ export function writeSizing(page: string, results: Results): void {
     '',
     table(
       [
-        'ingress, MB/s',
-        'average batch, KB',
-        'measured',
-        'estimated busy cores',
-        'estimated brokers',
-        'estimated broker memory, GiB',
+        'Ingress, MB/s',
+        'Average batch, KB',
+        'Measured',
+        'Estimated busy cores',
+        'Estimated brokers',
+        'Estimated broker memory, GiB',
       ],
       [100, 1000].flatMap((target) => clusters.map((result) => estimate(result, target))),
     ),

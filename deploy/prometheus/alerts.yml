@@ -16,7 +16,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions have no leader"
-          description: Clients cannot use them. Start the brokers that have their replicas.
+          description: Clients cannot use them. Start the brokers that host their replicas.
 
       - alert: KafkaWritesRefused
         expr: sum(kafka_server_replicamanager_underminisrpartitioncount) > 0
@@ -64,7 +64,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A replica outside the ISR has become a leader
-          description: Acknowledged records may have been lost. Check the logs of the brokers for truncations.
+          description: Acknowledged records may have been lost. Check the broker logs for truncations.
 
       - alert: KafkaBrokerFenced
         expr: max(kafka_controller_kafkacontroller_fencedbrokercount) > 0
@@ -79,28 +79,28 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A disk of {{ $labels.instance }} has failed
-          description: The log of the broker says which one. Replace it, and start the broker again.
+          description: The broker log identifies the disk. Replace it, and restart the broker.
 
       - alert: KafkaReplicaDamaged
         expr: increase(ottla_repair_started_total[1h]) > 0 or ottla_repair_damagedreplicacount > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has found damaged records on its disk"
-          description: It copies them again if another replica has them. Check the disk. The log of the broker names the files.
+          description: The broker restores the records from another replica if possible. Check the disk. The broker log names the files.
 
       - alert: KafkaCertificateExpires
         expr: min by (instance, listener) (ottla_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.listener }} on {{ $labels.instance }} has less than 14 days left"
-          description: After its end, new connections fail. Replace the file. The node needs no restart.
+          summary: "The certificate of {{ $labels.listener }} on {{ $labels.instance }} expires in less than 14 days"
+          description: New connections will fail once the certificate expires. Replace the file. The node needs no restart.
 
       - alert: KafkaBrokerOverloaded
         expr: min by (instance) (kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent) < 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is busy all the time"
+          summary: "{{ $labels.instance }} is saturated"
           description: Clients wait longer for their responses. Add a broker, and run `ottla cluster rebalance`.
 
       - alert: KafkaConsumerBehind
@@ -109,7 +109,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}"
-          description: The group reads more slowly than others write, or it does not run. `ottla group describe` shows its members.
+          description: The group is not running, or cannot keep up with the producers. `ottla group describe` shows its members.
 
       - alert: KafkaTieredUploadsFail
         expr: increase(kafka_server_brokertopicmetrics_remotecopyerrors_total{topic=""}[5m]) > 0
@@ -117,14 +117,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot upload segments to the object store"
-          description: They stay on the disk, which will fill. The log of the broker has the error of the store.
+          description: Segments will accumulate until the local disk is full. See the broker log for the error.
 
       - alert: KafkaTieredUploadsBehind
         expr: min_over_time(kafka_server_brokertopicmetrics_remotecopylagsegments{topic!=""}[30m]) > 10
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} segments of {{ $labels.topic }} wait for their upload on {{ $labels.instance }}"
-          description: Check the quota for uploads, and the network to the store. With remote.copy.lag.ms, this may be meant.
+          summary: "{{ $value }} segments of {{ $labels.topic }} are awaiting upload on {{ $labels.instance }}"
+          description: Check the upload quota and the network to the store. With remote.copy.lag.ms, the delay may be intentional.
 
       - alert: KafkaTieredReadsFail
         expr: increase(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic=""}[5m]) > 0
@@ -132,22 +132,22 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot read records from the object store"
-          description: The store is down, or an object is missing or damaged. The log of the broker tells which.
+          description: The store is down, or an object is missing or damaged. See the broker log for the cause.
 
       - alert: KafkaMirrorFailed
         expr: sum by (mirror, topic) (ottla_mirror_failedpartitioncount) > 0
         labels: { severity: critical }
         annotations:
           summary: "The mirror {{ $labels.mirror }} no longer copies {{ $value }} partitions of {{ $labels.topic }}"
-          description: They do not go on by themselves. `ottla mirror status NAME` shows the reason.
+          description: These partitions do not resume automatically. `ottla mirror status NAME` shows the reason.
 
       - alert: KafkaMirrorWaiting
         expr: sum by (mirror, topic) (ottla_mirror_waitingpartitioncount) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.topic }} wait in the mirror {{ $labels.mirror }}"
-          description: They go on when their reason is gone. `ottla mirror status NAME` shows it.
+          summary: "{{ $value }} partitions of {{ $labels.topic }} are waiting in the mirror {{ $labels.mirror }}"
+          description: These partitions resume once the cause is resolved. `ottla mirror status NAME` shows the cause.
 
       - alert: KafkaMirrorBehind
         expr: max by (mirror) (ottla_mirror_lagms) / 1000 > 60
@@ -163,4 +163,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The source of the mirror {{ $labels.mirror }} has not responded for {{ $value | humanizeDuration }}"
-          description: The source is down, it refuses the brokers, or the mirror is paused. `ottla mirror status NAME` tells which.
+          description: The source is down, it rejects the brokers, or the mirror is paused. `ottla mirror status NAME` shows the cause.

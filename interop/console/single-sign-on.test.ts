@@ -216,7 +216,7 @@ describe('`ottla console` for Apache Kafka, behind a TLS proxy', { timeout: 240_
     expect(deployment.output()).not.toMatch(SECRETS)
     await page.getByRole('link', { name: 'Use another account' }).click()
     await page.getByRole('link', { name: 'Cancel' }).click()
-    await page.getByText('the login was cancelled').waitFor()
+    await page.getByText('the login was canceled').waitFor()
   })
 })
 

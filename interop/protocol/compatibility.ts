@@ -35,14 +35,11 @@ function row(columns: readonly string[]): string {
 function matrix(): string[] {
   const columns = clients.filter((client) => client.raw !== true)
   const rows = scenarios.filter((scenario) => scenario.only === undefined)
-  const lines = [row(['test', ...columns.map((client) => client.name)]), row(['---', ...columns.map(() => '---')])]
+  const lines = [row(['Test', ...columns.map((client) => client.name)]), row(['---', ...columns.map(() => '---')])]
   for (const { name } of rows) lines.push(row([name, ...columns.map((client) => shown(name, client.name))]))
   lines.push('')
   for (const { name, about } of rows) lines.push(`- \`${name}\`: ${about}.`)
-  lines.push(
-    '',
-    "`ottla-kafkajs` is Ottla's client in the place of KafkaJS (`ottla/kafkajs`), with the same test code.",
-  )
+  lines.push('', "`ottla-kafkajs` is Ottla's client in place of KafkaJS (`ottla/kafkajs`), with the same test code.")
   lines.push('', 'Tests that a client cannot run, marked `-`:', '')
   for (const client of columns) {
     for (const [name, reason] of Object.entries(client.cannot)) lines.push(`- ${name} with ${client.name}: ${reason}.`)
@@ -53,7 +50,7 @@ function matrix(): string[] {
 }
 
 function single(): string[] {
-  const lines = [row(['test', 'client', 'result', 'what happens']), row(['---', '---', '---', '---'])]
+  const lines = [row(['Test', 'Client', 'Result', 'What happens']), row(['---', '---', '---', '---'])]
   for (const { name, only, about, notOnKafka } of scenarios) {
     const what = notOnKafka === undefined ? about : `${about}. ${notOnKafka}`
     for (const client of only ?? []) lines.push(row([name, client, shown(name, client), what]))
@@ -69,7 +66,7 @@ function exchanged(cell: string): string {
   if (cell.includes(' > '))
     return 'the second server starts on the data directory of the first, reads everything and writes more; then the first does the same'
   if (cell.startsWith('estate')) {
-    return 'Ottla keeps the data that Apache Kafka has written, also its delegation tokens, and Apache Kafka finds it again'
+    return 'Ottla keeps the data that Apache Kafka has written, including delegation tokens, and Apache Kafka can still read it'
   }
   if (cell.startsWith('format'))
     return 'kafka-storage formats a directory, at the newest and the oldest metadata version, and Ottla starts on it'
@@ -90,7 +87,7 @@ function ranges(numbers: readonly number[]): string {
 
 function apis(): string[] {
   const lines = [
-    row(['API', 'versions in Apache Kafka', 'same responses', 'responses compared']),
+    row(['API', 'Versions in Apache Kafka', 'Same responses', 'Responses compared']),
     row(['---', '---', '---', '---']),
   ]
   for (let key = 0; key < 100; key++) {
@@ -112,22 +109,22 @@ const meant = allowed.map(({ request, reason }) => row([request, reason]))
 const page = [
   '# Compatibility',
   '',
-  'These clients and tools were tested with Ottla and with Apache Kafka 4.4.0. Both gave the same results, unless the description of a',
-  'test says why not. `interop/protocol/compatibility.ts` writes this page from the results.',
+  'These clients and tools were tested with Ottla and with Apache Kafka 4.4.0. Both produced the same results, unless the test description',
+  'explains the difference. `interop/protocol/compatibility.ts` generates this page from the results.',
   '',
   '## Clients and tools',
   '',
   ...matrix(),
   '',
-  '## Special tests',
+  '## Additional tests',
   '',
   ...single(),
   '',
   "## KafkaJS's own tests",
   '',
-  `\`interop/clients/kafkajs-suite.test.ts\` runs KafkaJS's tests of producers, consumers and admin with \`ottla/kafkajs\` in the place of KafkaJS, on one node of Apache Kafka 3.9.2. ${kafkaJsPassed} pass, and ${kafkaJsFailed.reduce((sum, [count]) => sum + count, 0)} fail:`,
+  `\`interop/clients/kafkajs-suite.test.ts\` runs KafkaJS's tests of producers, consumers and admin with \`ottla/kafkajs\` in place of KafkaJS, on one node of Apache Kafka 3.9.2. ${kafkaJsPassed} pass, and ${kafkaJsFailed.reduce((sum, [count]) => sum + count, 0)} fail:`,
   '',
-  row(['failed', 'reason']),
+  row(['Failed', 'Reason']),
   row(['---', '---']),
   ...kafkaJsFailed.map(([count, reason]) => row([`${count}`, reason])),
   '',
@@ -139,25 +136,25 @@ const page = [
   '',
   'These programs run against Apache Kafka and against Ottla (`npm run interop -- clients/franz-go clients/flink-spark`).',
   '',
-  '| program | what it does |',
+  '| Program | What it does |',
   '| --- | --- |',
   '| franz-go 1.22.4 | its own integration tests for transactions, classic groups, KIP-848 and share groups |',
-  '| Flink 2.2.1 with its Kafka connector 5.0.0 | the exactly-once sink, in a job that fails twice and starts again from its checkpoints |',
-  '| Spark 4.2.1 | the Kafka source with `read_committed`, over aborted transactions and the gaps of a compaction |',
+  '| Flink 2.2.1 with its Kafka connector 5.0.0 | the exactly-once sink, in a job that fails twice and restarts from its checkpoints |',
+  '| Spark 4.2.1 | the Kafka source with `read_committed`, over aborted transactions and compaction gaps |',
   '',
   '## API versions',
   '',
-  'The same requests went to Ottla and to Apache Kafka. "Same responses" lists the versions for which every field of every response was equal.',
+  'The same requests were sent to Ottla and to Apache Kafka. "Same responses" lists the versions for which every field of every response was equal.',
   '',
   ...apis(),
   '',
-  '## Intended differences',
+  '## Intentional differences',
   '',
-  ...(meant.length === 0 ? ['Nowhere.'] : [row(['request', 'difference']), row(['---', '---']), ...meant]),
+  ...(meant.length === 0 ? ['Nowhere.'] : [row(['Request', 'Difference']), row(['---', '---']), ...meant]),
   '',
   ...onPurpose.map((line) => `- ${line}`),
   '',
-  '## What is missing',
+  '## Unsupported features',
   '',
   ...notYet.map((line) => `- ${line}`),
   '',

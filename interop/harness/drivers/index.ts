@@ -73,17 +73,17 @@ export const clients: readonly Client[] = [
     setsTimestamps: false,
     admin: false,
     cannot: {
-      topics: 'kcat has no commands for administration',
-      'group-admin': 'kcat has no commands for administration',
-      restart: 'kcat ends when its only broker is gone',
+      topics: 'kcat has no admin commands',
+      'group-admin': 'kcat has no admin commands',
+      restart: 'kcat exits when its only broker is gone',
       transactions: 'kcat sends all its records in one transaction',
       'transactional-offsets': 'kcat commits no offsets in transactions',
       'fenced-producer': 'kcat sends all its records in one transaction',
-      'transaction-crash': 'kcat ends when its only broker is gone',
+      'transaction-crash': 'kcat exits when its only broker is gone',
     },
   },
   kafkaJs('kafkajs', npmModules, ['none', 'gzip'], {
-    'transaction-crash': 'KafkaJS gives up if the coordinator is still loading after its start',
+    'transaction-crash': 'KafkaJS gives up if the coordinator is still loading after startup',
   }),
   kafkaJs('ottla-kafkajs', 'ottla', ALL, {}),
   {
@@ -114,10 +114,10 @@ export const clients: readonly Client[] = [
     setsTimestamps: false,
     admin: true,
     cannot: {
-      transactions: 'the console producer has no transactions',
-      'transactional-offsets': 'the console producer has no transactions',
-      'fenced-producer': 'the console producer has no transactions',
-      'transaction-crash': 'the console producer has no transactions',
+      transactions: 'the console producer does not support transactions',
+      'transactional-offsets': 'the console producer does not support transactions',
+      'fenced-producer': 'the console producer does not support transactions',
+      'transaction-crash': 'the console producer does not support transactions',
     },
   },
   {

@@ -40,7 +40,7 @@ export const allowed: readonly Allowed[] = [
   {
     request: 'IncrementalAlterConfigs: APPEND to `process.roles` or `controller.listener.names`',
     label: /^IncrementalAlterConfigs v1 cluster (controller\.listener\.names|process\.roles) append$/,
-    reason: 'Apache Kafka responds with UNKNOWN_SERVER_ERROR. Ottla says that the configuration is static.',
+    reason: 'Apache Kafka responds with UNKNOWN_SERVER_ERROR. Ottla reports that the configuration is static.',
   },
   {
     request: 'IncrementalAlterConfigs: a password as the config of a broker',

@@ -67,7 +67,7 @@ export const restart: Scenario = {
 
 export const crash: Scenario = {
   name: 'crash',
-  about: 'the server is killed during writes; after the next start all acknowledged records are there',
+  about: 'the server is killed during writes; all acknowledged records survive the restart',
   exclusive: true,
   only: ['java-4.4.0'],
   run: async (stage) => {

@@ -9,7 +9,7 @@ const PER_SEND = 25
 
 export const codecs: Scenario = {
   name: 'codecs',
-  about: 'produce with every codec that the client brings and with acks 0, 1 and all; read back in order',
+  about: 'produce with every codec that the client supports and with acks 0, 1 and all; read back in order',
   run: async (stage) => {
     const { driver, client } = stage
     const seen: Record<string, unknown> = {}

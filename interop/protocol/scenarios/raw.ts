@@ -61,7 +61,7 @@ export const badBatches: Scenario = {
 
 export const sequences: Scenario = {
   name: 'sequences',
-  about: 'a repeated batch of an idempotent producer gets its first offset; a gap and an old epoch are refused',
+  about: 'a repeated batch of an idempotent producer returns its original offset; a gap and an old epoch are refused',
   only: ['raw'],
   run: async ({ target, name }) => {
     const topic = name('sequences')

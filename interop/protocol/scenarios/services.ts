@@ -8,7 +8,7 @@ import type { Scenario, Stage } from './scenario.ts'
 
 const LIMIT_MS = 30_000
 const NOT_ON_KAFKA =
-  'Apache Kafka responds with UNKNOWN_TOPIC_OR_PARTITION while it creates the topic, and KafkaJS ends the application'
+  'Apache Kafka responds with UNKNOWN_TOPIC_OR_PARTITION while it creates the topic, and KafkaJS crashes the application'
 
 export const kafkajsService: Scenario = {
   name: 'kafkajs-service',

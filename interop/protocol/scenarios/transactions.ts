@@ -69,7 +69,7 @@ export const transactions: Scenario = {
 
 export const transactionalOffsets: Scenario = {
   name: 'transactional-offsets',
-  about: 'offsets in a transaction are committed with it, and forgotten if it is aborted',
+  about: 'offsets in a transaction are committed with it, and discarded if it is aborted',
   run: async (stage) => {
     const { driver } = stage
     const topic = await makeTopic(stage, 'orders', PARTITIONS)
@@ -95,7 +95,7 @@ export const transactionalOffsets: Scenario = {
 
 export const fencedProducer: Scenario = {
   name: 'fenced-producer',
-  about: 'a second producer with the same transactional id aborts the transaction of the first one and shuts it out',
+  about: 'a second producer with the same transactional id aborts the transaction of the first one and fences it',
   run: async (stage) => {
     const { driver } = stage
     const topic = await makeTopic(stage, 'fenced', PARTITIONS)
@@ -119,7 +119,7 @@ export const fencedProducer: Scenario = {
 
 export const transactionCrash: Scenario = {
   name: 'transaction-crash',
-  about: 'the server is killed during transactions: they can be committed and aborted after its next start',
+  about: 'the server is killed during transactions: they can be committed and aborted after the restart',
   exclusive: true,
   run: async (stage) => {
     const { driver, target } = stage

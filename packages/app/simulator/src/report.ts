@@ -90,7 +90,7 @@ export class CampaignStats {
       '',
       `Seeds ${this.#firstSeed} to ${this.#lastSeed}${which}, ${each}: **${this.passed} passed, ${this.failed} failed**.`,
       '',
-      '| measure | total |',
+      '| Measure | Total |',
       '| --- | ---: |',
       `| virtual minutes | ${(this.#virtualMs / 60_000).toFixed(1)} |`,
       `| node starts | ${this.#starts} |`,
@@ -113,11 +113,11 @@ export class CampaignStats {
     const rows = Object.entries(EXCUSES).map(
       ([name, text]) => `| ${name} | ${text} | ${this.#count(`excuse ${name}`)} |`,
     )
-    const head = ['| excuse | meaning | times |', '| --- | --- | ---: |']
+    const head = ['| Exception | Meaning | Count |', '| --- | --- | ---: |']
     return [
-      '## Excuses',
+      '## Allowed exceptions',
       '',
-      'An excuse is a condition under which a checker accepts an apparent violation. Each count is the number of additional violations reported without it.',
+      'An exception is a condition under which a checker accepts an apparent violation. Each count is the number of additional violations reported without it.',
       '',
       ...head,
       ...rows,
@@ -134,12 +134,12 @@ export class CampaignStats {
         const cells = ['ok', 'refused', 'unknown'].map((outcome) => this.#count(`${kind} ${outcome}`))
         return `| ${kind} | ${cells.join(' | ')} |`
       })
-    return ['## Operations', '', '| operation | ok | refused | unknown |', '| --- | ---: | ---: | ---: |', ...rows, '']
+    return ['## Operations', '', '| Operation | OK | Refused | Unknown |', '| --- | ---: | ---: | ---: |', ...rows, '']
   }
 
   #faults(): string[] {
     const rows = FAULTS.map((fault) => `| ${fault} | ${this.#count(`fault ${fault}`)} |`)
-    return ['## Faults', '', '| fault | times |', '| --- | ---: |', ...rows, '']
+    return ['## Faults', '', '| Fault | Count |', '| --- | ---: |', ...rows, '']
   }
 
   #invariants(): string[] {
@@ -153,7 +153,7 @@ export class CampaignStats {
       ...Object.keys(COORDINATION_RULES),
     ]
     const rows = [...new Set(names)].map((name) => `| ${name} | ${this.#violationCounts.get(name) ?? 0} |`)
-    return ['## Invariants', '', '| invariant | seeds that broke it |', '| --- | ---: |', ...rows, '']
+    return ['## Invariants', '', '| Invariant | Failing seeds |', '| --- | ---: |', ...rows, '']
   }
 
   #count(key: string): number {
@@ -163,7 +163,7 @@ export class CampaignStats {
 
 function plantedBugsSection(): string[] {
   const rows = plantedSeeds().map(({ plant, seed, invariant }) => `| ${plant} | ${invariant} | ${seed} |`)
-  return ['## Planted bugs', '', '| bug | found by | seed |', '| --- | --- | ---: |', ...rows, '']
+  return ['## Planted bugs', '', '| Bug | Found by | Seed |', '| --- | --- | ---: |', ...rows, '']
 }
 
 function add(counts: Map<string, number>, key: string, count: number): void {

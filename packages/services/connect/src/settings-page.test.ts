@@ -21,15 +21,15 @@ import { defaultGroup, topicGroup } from './worker/topic-creation.ts'
 
 const COMMAND = 'npx vitest run --project=quick settings-page --update'
 
-const HEAD = `# The settings of Connect
+const HEAD = `# Connect settings
 
-<!-- Generated. Do not edit. To write it again: ${COMMAND} -->
+<!-- Generated. Do not edit. To regenerate: ${COMMAND} -->
 
-Each setting of an original is implemented, has no effect on data, or is refused with a reason. A setting that is not on this page causes a warning with the nearest known name.
-A \`*\` in a name stands for any characters. [Connect](connect.md) explains how to use the settings.`
+Every setting of the corresponding Java plugin is either implemented, accepted with no effect on data, or refused with a reason. An unknown setting produces a warning that suggests the closest known name.
+A \`*\` in a name matches any characters. [Connect](connect.md) explains how to use the settings.`
 
 const CLIENTS =
-  'In the file of the worker, write `producer.NAME`. A connector replaces that with `producer.override.NAME`. The same is true for `consumer` and `admin`.'
+  'Set `producer.NAME` in the worker configuration, and override it per connector with `producer.override.NAME`. The same applies to `consumer` and `admin`.'
 
 const code = (text: string): string => `\`${text.replaceAll('\n', '\\n')}\``
 const row = (cells: readonly string[]): string => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
@@ -57,10 +57,10 @@ function otherRow({ names, use, reason, accepted }: OtherSettings): string[] {
 
 function tables(config: ConfigDef, others: readonly OtherSettings[] = []): string[] {
   const both = [
-    ...table(['setting', 'default', 'meaning'], Object.entries(config).map(keyRow)),
-    ...table(['other settings', 'state', 'note'], others.map(otherRow)),
+    ...table(['Setting', 'Default', 'Description'], Object.entries(config).map(keyRow)),
+    ...table(['Other settings', 'Status', 'Note'], others.map(otherRow)),
   ]
-  return both.length === 0 ? ['It has no settings.'] : both
+  return both.length === 0 ? ['No settings.'] : both
 }
 
 /** Plugins with the same settings share their tables. */
@@ -84,7 +84,7 @@ function withoutCommon(config: ConfigDef): ConfigDef {
 it(`the page with the settings is current. If not, run: ${COMMAND}`, async () => {
   const parts = [
     HEAD,
-    '## The worker',
+    '## Worker',
     ...tables(workerConfig, otherWorkerSettings),
     '## All connectors',
     ...tables(commonConfig, otherCommonSettings),
@@ -92,8 +92,8 @@ it(`the page with the settings is current. If not, run: ${COMMAND}`, async () =>
     ...tables(withoutCommon(sourceConfig), otherSourceSettings),
     '### Sinks',
     ...tables(withoutCommon(sinkConfig)),
-    ...chapter('New topics of a source', [defaultGroup, topicGroup]),
-    ...chapter('The clients of a task', Object.values(clients), CLIENTS),
+    ...chapter('Topic creation', [defaultGroup, topicGroup]),
+    ...chapter('Task clients', Object.values(clients), CLIENTS),
     ...chapter('Connectors', connectors),
     ...chapter('Converters', converters),
     ...chapter('Transformations', transformations),

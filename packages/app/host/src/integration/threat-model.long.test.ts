@@ -125,7 +125,7 @@ async function violations(session: Session, allows: readonly string[]): Promise<
 
 it('covers every row of the documented table', () => {
   const page = readFileSync(new URL('../../../../../docs/security.md', import.meta.url), 'utf8')
-  const table = /\| must never allow \|\n.*\n((?:\|.*\n)+)/.exec(page)![1]!
+  const table = /\| Must never allow \|\n.*\n((?:\|.*\n)+)/.exec(page)![1]!
   expect(Array.from(table.matchAll(/^\| (.*?) \|/gm), ([, permission]) => permission)).toEqual(Object.keys(ROWS))
 })
 

@@ -24,7 +24,7 @@ const NO_CONTROLLER: HealthProblem = {
   kind: 'controller',
   subject: 'quorum',
   problem: 'no controller',
-  details: 'has no leader that responds. Start a majority of the controllers',
+  details: 'has no reachable leader. Start a majority of the controllers',
 }
 
 /** A follower fetches twice a second. If it was not caught up for this many ms, it lags or is down. */
@@ -67,7 +67,8 @@ function voterProblems(quorum: Quorum, isController: (nodeId: number) => boolean
 export function directoryProblems(directories: readonly LogDirectory[]): HealthProblem[] {
   return directories.flatMap(({ brokerId, path, error, totalBytes, usableBytes }): HealthProblem[] => {
     const identity = { kind: 'directory', subject: `broker ${brokerId}` } as const
-    if (error !== null) return [{ ...identity, problem: 'directory offline', details: `has lost ${path} (${error})` }]
+    if (error !== null)
+      return [{ ...identity, problem: 'directory offline', details: `cannot use the log directory ${path} (${error})` }]
     if (usableBytes === null || usableBytes >= Math.min(MIN_FREE_BYTES, (totalBytes ?? 0) * MIN_FREE_RATIO)) return []
     return [{ ...identity, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` }]
   })
@@ -80,7 +81,7 @@ function* replicaProblems(directories: readonly LogDirectory[]): Generator<Healt
       if (damage !== undefined)
         yield { ...identity, problem: 'damaged replica', details: `is damaged on broker ${brokerId}: ${damage}` }
       if (tieringProblem !== undefined)
-        yield { ...identity, problem: 'tiered storage', details: `fails on broker ${brokerId}: ${tieringProblem}` }
+        yield { ...identity, problem: 'tiered storage', details: `is failing on broker ${brokerId}: ${tieringProblem}` }
     }
   }
 }
@@ -103,7 +104,7 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
     responding.map(({ id }) => id),
   )
   for (const { id } of brokers.filter(({ isFenced }) => isFenced)) {
-    problems.push(brokerProblem(id, 'fenced', 'is down or cannot work. Start it, or unregister it if it is gone'))
+    problems.push(brokerProblem(id, 'fenced', 'is down or unhealthy. Start it, or unregister it if it is gone'))
   }
   for (const { id, directories } of reports) {
     if (directories instanceof KafkaError) problems.push(brokerProblem(id, 'no response', directories.message))
@@ -134,7 +135,7 @@ export async function quorumProblems(
   const cutOff = probes.filter((probe) => probe.quorum instanceof KafkaError && responding.includes(probe.id))
   return [
     ...voterProblems(quorum, (id) => brokers.every((one) => one.id !== id) || combined.includes(id)),
-    ...cutOff.map(({ id }) => brokerProblem(id, 'cut off', 'does not reach the active controller')),
+    ...cutOff.map(({ id }) => brokerProblem(id, 'cut off', 'cannot reach the active controller')),
   ]
 }
 
@@ -195,7 +196,7 @@ export function offlineReplicasText(partitions: TopicInfo['partitions'], running
   const ids = running.filter((id) => partitions.some(({ offline }) => offline.includes(id)))
   if (ids.length === 0) return ''
   const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
-  return ` On ${brokers}, a replica is being copied again after damage or loss, or its disk is full or has failed.`
+  return ` On ${brokers}, a replica is being rebuilt after corruption or data loss, or its disk is full or has failed.`
 }
 
 function partitionProblems({ name, partitions }: TopicInfo, running: readonly number[]): HealthProblem[] {
@@ -204,7 +205,7 @@ function partitionProblems({ name, partitions }: TopicInfo, running: readonly nu
     .map((partition) => {
       const { index, leader, isr, replicas } = partition
       const reason = offlineReplicasText([partition], running)
-      const state = `has the replicas ${replicas.join(',')}. In sync: ${isr.join(',') || 'none'}`
+      const state = `is assigned to ${replicas.length === 1 ? 'broker' : 'brokers'} ${replicas.join(',')}. In sync: ${isr.join(',') || 'none'}`
       return {
         kind: 'partition',
         subject: `${name}-${index}`,

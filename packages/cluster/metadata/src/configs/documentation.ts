@@ -17,5 +17,5 @@ export async function loadConfigDocumentation(): Promise<(name: string) => strin
 
 function effectOf(name: string): string {
   const reason = dynamicBrokerConfigs.has(name) ? noEffectReason(name) : null
-  return reason === null ? '' : ` It has no effect here: ${reason}.`
+  return reason === null ? '' : ` Changing it at run time has no effect: ${reason}.`
 }

@@ -54,7 +54,7 @@ describe('a promotion', () => {
     promoted.catch(() => {})
     await two.until(({ waitingFor }) => waitingFor?.startsWith('the source node1:9092') === true)
     await two.run(two.b.admin().mirrors.resume('dr'))
-    await expect(two.run(promoted)).rejects.toThrow('was cancelled')
+    await expect(two.run(promoted)).rejects.toThrow('was canceled')
   })
 })
 

@@ -69,7 +69,7 @@ function listedUnder(heading: string): RegExp[] {
   )
 }
 
-const ignored = listedUnder('Keys without effect')
+const ignored = listedUnder('Ignored settings')
 const isIn = (list: readonly RegExp[], name: string): boolean => list.some((keys) => keys.test(name))
 
 const names = [
@@ -94,7 +94,7 @@ it('the list of ignored configs contains no applied or unknown config', () => {
 })
 
 it('a config that is dynamic in Kafka is dynamic here, or documented and logged as static', () => {
-  const listed = [...ignored, ...listedUnder('Keys that require a restart')]
+  const listed = [...ignored, ...listedUnder('Settings that require a restart')]
   const dynamic = [...metadata.dynamicBrokerConfigs.keys()]
   expect(dynamic.filter((name) => isIn(listed, name) !== (metadata.noEffectReason(name) !== null)).join(' ')).toBe('')
 })

@@ -21,7 +21,7 @@ it('accepts settings that are implemented or have no effect, and harmless values
 
 it('refuses a setting with a reason', () => {
   expect(check({ 'name.mode': 'avro', 'database.options': 'x' }).errors).toEqual([
-    'Ottla does not support name.mode with another value than none. Names stay as they are.',
+    'Ottla does not support name.mode with a value other than none. Names stay as they are.',
     'Ottla does not support database.options. Put it into the URL.',
   ])
 })

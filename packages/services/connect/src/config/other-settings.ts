@@ -60,7 +60,7 @@ export function checkOtherSettings(def: ConfigDef, others: readonly OtherSetting
     if (entry === undefined) {
       warnings.set(name, unknownSetting(name, warnings.size < MAX_SUGGESTIONS ? known : []))
     } else if (entry.use === 'refused' && !isAccepted(entry, value)) {
-      const only = entry.accepted.length === 0 ? '' : ` with another value than ${entry.accepted.join(' or ')}`
+      const only = entry.accepted.length === 0 ? '' : ` with a value other than ${entry.accepted.join(' or ')}`
       errors.set(name, `Ottla does not support ${name}${only}. ${entry.reason}`)
     }
   }

@@ -20,8 +20,8 @@ export const fileSource: Connector = sourceConnector({
   class: `${PACKAGE}.FileStreamSourceConnector`,
   version: '1.0.0',
   config: {
-    file: string('The file to read. It may grow.'),
-    topic: string('The topic for its lines.'),
+    file: string('The file to read, including lines that are appended later.'),
+    topic: string('The topic to write the lines to.'),
     'batch.size': int('The number of lines to read per batch.', { default: 2000 }),
   },
   validate: ({ file }) => validatePath('file', file),
@@ -86,7 +86,7 @@ async function waitForFile(file: string, signal: AbortSignal): Promise<FileHandl
 export const fileSink: Connector = sinkConnector({
   class: `${PACKAGE}.FileStreamSinkConnector`,
   version: '1.0.0',
-  config: { file: string('The file for the values. New ones are added at its end.') },
+  config: { file: string('The file to append record values to.') },
   validate: ({ file }) => validatePath('file', file),
   open: async ({ config: { file } }) => {
     const stream: WriteStream = createWriteStream(allowedPath(file), { flags: 'a' })

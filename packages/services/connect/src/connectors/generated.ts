@@ -72,11 +72,13 @@ export const generated: Connector = sourceConnector({
   class: 'io.confluent.kafka.connect.datagen.DatagenConnector',
   version: '1.0.0',
   config: {
-    'kafka.topic': string('The topic for the records.'),
-    quickstart: string('The kind of records.', { oneOf: Object.keys(KINDS) }),
-    'schema.keyfield': string('The field that is the key. Default: that of the quickstart.', { default: '' }),
-    'max.interval': long('The longest time between two records, in ms.', { default: 500 }),
-    iterations: int('The number of records. -1: without end.', { default: -1 }),
+    'kafka.topic': string('The topic to write records to.'),
+    quickstart: string('The kind of sample data to generate.', { oneOf: Object.keys(KINDS) }),
+    'schema.keyfield': string("The field to use as the record key. Default: the quickstart's key field.", {
+      default: '',
+    }),
+    'max.interval': long('The maximum interval between records, in ms.', { default: 500 }),
+    iterations: int('The number of records to generate. -1: unlimited.', { default: -1 }),
   },
   otherSettings: [
     refused('Choose a quickstart.', ['schema.string', 'schema.filename']),

@@ -18,21 +18,21 @@ import { bytesConverter, exactNumber, numberConverter, stringConverter } from '.
 
 const jsonConfig = {
   'schemas.enable': boolean('Whether each record contains its schema.', { default: true }),
-  'decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
+  'decimal.format': string('Whether to encode decimals as bytes (BASE64) or as numbers (NUMERIC).', {
     default: 'BASE64',
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
   }),
   'schema.content': string(
-    'With `schemas.enable`: the schema of all records that are read. They have none of their own.',
+    'With `schemas.enable`, the schema to use for all consumed records, which then do not embed their own.',
     {
       default: null,
       importance: 'LOW',
     },
   ),
-  'replace.null.with.default': boolean('Whether a null becomes the default value of its schema.', { default: true }),
+  'replace.null.with.default': boolean("Whether to replace null with the schema's default value.", { default: true }),
 }
 
-const TYPE = noEffect('The worker knows what a converter is used for.', ['converter.type'])
+const TYPE = noEffect("The worker determines each converter's role.", ['converter.type'])
 
 const simple = (name: string, converter: Converter): ConverterType => ({
   class: `org.apache.kafka.connect.${name}`,
@@ -72,7 +72,7 @@ export const converters: readonly ConverterType[] = [
     otherSettings: [
       TYPE,
       JSON_ONLY_SETTINGS,
-      refused('Strings are in UTF-8. Use ByteArrayConverter for others.', ['*.encoding'], ['UTF-8', 'UTF8']),
+      refused('Strings are in UTF-8. Use ByteArrayConverter for other encodings.', ['*.encoding'], ['UTF-8', 'UTF8']),
     ],
   },
   { ...simple('storage.SimpleHeaderConverter', headerConverter), restrictedTo: 'headers' },

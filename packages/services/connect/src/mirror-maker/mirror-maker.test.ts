@@ -166,7 +166,7 @@ it('finds mistakes in the file without a connection', async () => {
   await expect(start({ 'B.bootstrap.servers': '' })).rejects.toThrow('B.bootstrap.servers is missing')
   await expect(start({ 'A->B.topics': '(' })).rejects.toThrow('A->B: Invalid value ( for configuration topics')
   await expect(start({ 'replication.policy.class': 'my.Policy' })).rejects.toThrow('IdentityReplicationPolicy')
-  await expect(start({ 'topics.blacklist': 'x' })).rejects.toThrow('Write `exclude`')
+  await expect(start({ 'topics.blacklist': 'x' })).rejects.toThrow('Use `exclude`')
   await expect(start({ 'A.security.protocol': 'SASL_SSL' })).rejects.toThrow('The settings for the source are wrong')
   expect(
     unusedSettings(fileOf(null, null, { 'exactly.once.source.support': 'enabled', 'A->C.enabled': 'true' })),

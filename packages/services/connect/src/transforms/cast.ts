@@ -9,7 +9,7 @@ import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { keyValueTransformations, oncePerSchema, type TransformationType } from './transformation.ts'
 
 const config = {
-  spec: list('`field:type,other:type`, or one type for the whole key or value.'),
+  spec: list('The casts to apply, as `field:type,other:type`, or a single type for the entire key or value.'),
   ...useDefaults,
 } satisfies ConfigDef
 

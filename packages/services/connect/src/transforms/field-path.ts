@@ -5,10 +5,13 @@ import { fieldOf } from '../data/schema.ts'
 import { fieldsOf, valueOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 
-export const syntaxVersion: ConfigKey<string> = string('V1: a name. V2: a path such as `address.city`.', {
-  default: 'V1',
-  oneOf: ['V1', 'V2'],
-})
+export const syntaxVersion: ConfigKey<string> = string(
+  'The field syntax: V1 for a plain name, or V2 for a path such as `address.city`.',
+  {
+    default: 'V1',
+    oneOf: ['V1', 'V2'],
+  },
+)
 
 const STEP = /`((?:[^`\\]|\\`|\\|`(?!\.|$))*)`(\.|$)|([^.]*)(\.|$)/y
 

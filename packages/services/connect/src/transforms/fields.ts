@@ -8,7 +8,7 @@ import { oncePerSchema } from './transformation.ts'
 export const USE_DEFAULTS = 'replace.null.with.default'
 
 export const useDefaults: { readonly 'replace.null.with.default': ConfigKey<boolean> } = {
-  'replace.null.with.default': boolean('Whether a null becomes the default value of its schema.', { default: true }),
+  'replace.null.with.default': boolean("Whether to replace null with the schema's default value.", { default: true }),
 } as const
 
 export interface FieldsChange {

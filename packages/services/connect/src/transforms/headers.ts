@@ -11,7 +11,7 @@ import { oncePerSchema, recordTransformation, type Transform, type Transformatio
 
 const insertConfig = {
   header: string('The name of the header.'),
-  'value.literal': string('Its value. Numbers, booleans and times are recognized.'),
+  'value.literal': string('The header value. Numbers, booleans and times are recognized.'),
 }
 
 export const insertHeader: TransformationType = recordTransformation(
@@ -25,7 +25,7 @@ export const insertHeader: TransformationType = recordTransformation(
 
 export const dropHeaders: TransformationType = recordTransformation(
   'DropHeaders',
-  { headers: list('The names of the headers.') },
+  { headers: list('The headers to remove.') },
   ({ headers: names }) =>
     (record) => ({ ...record, headers: record.headers.filter(({ key }) => !names.includes(key)) }),
 )

@@ -7,16 +7,16 @@ import type { ConnectRecord } from '../record.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
-const SUFFIX_DOC = 'A `!` at the end makes the field required, a `?` optional (default).'
+const SUFFIX_DOC = 'Append `!` to make the field required, or `?` to make it optional (the default).'
 const field = (what: string) => string(`The field for ${what}. ${SUFFIX_DOC}`, { default: null })
 
 const config = {
   'topic.field': field('the topic'),
   'partition.field': field('the partition'),
   'offset.field': field('the offset. Only for sinks'),
-  'timestamp.field': field('the time of the record'),
+  'timestamp.field': field('the record timestamp'),
   'static.field': field('a fixed string'),
-  'static.value': string('The fixed string.', { default: null }),
+  'static.value': string('The value of the static field.', { default: null }),
   ...useDefaults,
 } satisfies ConfigDef
 

@@ -7,8 +7,8 @@ import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
-  fields: list('Fields to hide.'),
-  replacement: string('The value in their place. Default: 0, an empty string, or an empty list.', { default: null }),
+  fields: list('Fields to mask.'),
+  replacement: string('The replacement value. Default: 0, an empty string, or an empty list.', { default: null }),
   ...useDefaults,
 } satisfies ConfigDef
 

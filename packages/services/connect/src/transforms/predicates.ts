@@ -22,14 +22,18 @@ function predicate<D extends ConfigDef>(
 }
 
 export const predicates: readonly PredicateType[] = [
-  predicate('TopicNameMatches', { pattern: string('A regular expression for the whole name.') }, ({ pattern }) => {
-    try {
-      const regex = Pattern.ofConfig(pattern)
-      return ({ topic }) => regex.matches(topic)
-    } catch (error) {
-      throw new ConfigError(`Invalid pattern: ${(error as Error).message}`)
-    }
-  }),
+  predicate(
+    'TopicNameMatches',
+    { pattern: string('A regular expression that must match the entire topic name.') },
+    ({ pattern }) => {
+      try {
+        const regex = Pattern.ofConfig(pattern)
+        return ({ topic }) => regex.matches(topic)
+      } catch (error) {
+        throw new ConfigError(`Invalid pattern: ${(error as Error).message}`)
+      }
+    },
+  ),
   predicate('HasHeaderKey', { name: string('The name of the header.') }, ({ name }) => {
     return ({ headers }) => headers.some(({ key }) => key === name)
   }),

@@ -9,7 +9,7 @@ const config = {
   include: list('Fields to keep. All others are removed.', { default: [] }),
   blacklist: list('The legacy name of `exclude`.', { default: [], importance: 'LOW' }),
   whitelist: list('The legacy name of `include`.', { default: [], importance: 'LOW' }),
-  renames: list('New names, such as `old:new,other:another`.', { default: [] }),
+  renames: list('Fields to rename, such as `old:new,other:another`.', { default: [] }),
   ...useDefaults,
 } satisfies ConfigDef
 

@@ -8,8 +8,8 @@ import { dateFormat } from './date-format.ts'
 import { recordTransformation, type TransformationType } from './transformation.ts'
 
 const regexConfig = {
-  regex: string('Only topics whose whole name matches are changed.'),
-  replacement: string('The new topic. `$1` stands for the first group.'),
+  regex: string('A regular expression for the topics to reroute. It must match the entire name.'),
+  replacement: string('The new topic name. `$1` refers to the first capture group.'),
 }
 
 export const regexRouter: TransformationType = recordTransformation(
@@ -50,8 +50,12 @@ function patternOf(regex: string): Pattern {
 }
 
 const timestampConfig = {
-  'topic.format': string('The new topic, with `${topic}` and `${timestamp}`.', { default: '${topic}-${timestamp}' }),
-  'timestamp.format': string('The form of the time, such as `yyyyMMdd`. It is in UTC.', { default: 'yyyyMMdd' }),
+  'topic.format': string('The new topic name, which may contain `${topic}` and `${timestamp}`.', {
+    default: '${topic}-${timestamp}',
+  }),
+  'timestamp.format': string('The timestamp pattern, such as `yyyyMMdd`. Timestamps are formatted in UTC.', {
+    default: 'yyyyMMdd',
+  }),
 }
 
 export const timestampRouter: TransformationType = recordTransformation(

@@ -17,10 +17,12 @@ import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
-  field: string('The field with the time. Empty: the whole key or value is a time.', { default: '' }),
-  'target.type': string('What the time becomes.', { oneOf: ['string', 'unix', 'Date', 'Time', 'Timestamp'] }),
-  format: string('The form of the text, such as `yyyy-MM-dd HH:mm:ss`.', { default: '' }),
-  'unix.precision': string('The unit of times that are numbers.', {
+  field: string('The field to convert. If empty, the entire key or value is converted.', { default: '' }),
+  'target.type': string('The type to convert the timestamp to.', {
+    oneOf: ['string', 'unix', 'Date', 'Time', 'Timestamp'],
+  }),
+  format: string('The pattern for string timestamps, such as `yyyy-MM-dd HH:mm:ss`.', { default: '' }),
+  'unix.precision': string('The unit of numeric timestamps.', {
     default: 'milliseconds',
     oneOf: ['nanoseconds', 'microseconds', 'milliseconds', 'seconds'],
   }),

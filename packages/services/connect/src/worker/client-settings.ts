@@ -38,7 +38,7 @@ const ASSIGNORS: ReadonlyMap<string, string> = new Map(
   }).map(([java, ours]) => [`org.apache.kafka.clients.consumer.${java}Assignor`, ours]),
 )
 
-const assignors = list('The assignors for the protocol `classic`.', {
+const assignors = list('The assignors for the `classic` protocol.', {
   ...unset,
   check: (names: readonly string[]) =>
     names.every((one) => ASSIGNORS.has(one)) ? null : `The assignors are ${[...ASSIGNORS.keys()].join(', ')}`,
@@ -49,33 +49,42 @@ export const connectionConfig: Readonly<Record<string, ClientKey>> = {
   'client.id': name('clientId', 'The name of the client, for logs and quotas.'),
   'request.timeout.ms': numeric('requestTimeoutMs', 'The request timeout.', 1),
   'sasl.jaas.config': password('A login module with `username` and `password`: the task acts as this user.', unset),
-  'sasl.mechanism': string('The mechanism for this user. Default: that of the worker.', {
+  'sasl.mechanism': string("The SASL mechanism for the task's user. Default: the worker's mechanism.", {
     ...unset,
     oneOf: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'],
   }),
-  'security.protocol': string('It must be that of the worker.', unset),
-  'bootstrap.servers': string('They must be those of the worker.', unset),
+  'security.protocol': string("Must match the worker's security protocol.", unset),
+  'bootstrap.servers': string("Must match the worker's bootstrap servers.", unset),
 }
 
 export const producerConfig: Readonly<Record<string, ClientKey>> = {
-  acks: choice('acks', 'The replicas that must have a record. Default: all.', { all: 'all', '-1': 'all', 1: 1, 0: 0 }),
-  'enable.idempotence': flag('idempotent', 'Whether retries keep the order. Default: true with `acks=all`.'),
+  acks: choice('acks', 'The acknowledgements required for each write. Default: all.', {
+    all: 'all',
+    '-1': 'all',
+    1: 1,
+    0: 0,
+  }),
+  'enable.idempotence': flag('idempotent', 'Whether retries preserve record order. Default: true with `acks=all`.'),
   'compression.type': choice(
     'compression',
-    'The compression of batches.',
+    'The compression codec for batches.',
     same('none', 'gzip', 'snappy', 'lz4', 'zstd'),
   ),
-  'linger.ms': numeric('lingerMs', 'The time that a batch waits for more records.', 0, long),
+  'linger.ms': numeric('lingerMs', 'How long a batch waits for more records.', 0, long),
   'batch.size': numeric('batchBytes', 'The size at which a batch is sent, in bytes.'),
-  'buffer.memory': numeric('bufferBytes', 'The memory for records that are not acknowledged yet, in bytes.', 1, long),
-  'delivery.timeout.ms': numeric('deliveryTimeoutMs', 'The time after which a record fails.', 1),
-  'transaction.timeout.ms': numeric('transactionTimeoutMs', 'The longest time for a transaction.', 1),
+  'buffer.memory': numeric('bufferBytes', 'The memory available for unacknowledged records, in bytes.', 1, long),
+  'delivery.timeout.ms': numeric(
+    'deliveryTimeoutMs',
+    'The maximum time to deliver a record before reporting a failure.',
+    1,
+  ),
+  'transaction.timeout.ms': numeric('transactionTimeoutMs', 'The maximum duration of a transaction.', 1),
 }
 
 export const consumerConfig: Readonly<Record<string, ClientKey>> = {
-  'group.id': name('groupId', 'The consumer group. Default: `connect-` and the name of the connector.'),
+  'group.id': name('groupId', 'The consumer group. Default: `connect-` followed by the connector name.'),
   'group.instance.id': name('groupInstanceId', 'Makes the task a static member. Only for connectors with one task.'),
-  'group.protocol': choice('groupProtocol', 'The protocol of the group.', same('classic', 'consumer')),
+  'group.protocol': choice('groupProtocol', 'The group protocol.', same('classic', 'consumer')),
   'partition.assignment.strategy': {
     ...assignors,
     option: 'partitionAssignors',
@@ -83,29 +92,40 @@ export const consumerConfig: Readonly<Record<string, ClientKey>> = {
   },
   'auto.offset.reset': choice(
     'autoOffsetReset',
-    'The start without a committed offset. Default: earliest.',
+    'Where to start if no offset is committed. Default: earliest.',
     same('earliest', 'latest', 'none'),
   ),
   'isolation.level': choice(
     'isolationLevel',
-    'Whether the sink gets records of aborted transactions. Default: read_committed.',
+    'Whether the sink receives records from aborted transactions. Default: read_committed.',
     same('read_committed', 'read_uncommitted'),
   ),
   'max.poll.records': int('The maximum number of records per call to the sink.', { ...unset, check: atLeast(1) }),
-  'max.poll.interval.ms': numeric('maxPollIntervalMs', 'The longest time for one batch of records.', 1),
-  'session.timeout.ms': numeric('sessionTimeoutMs', 'The time without a heartbeat that ends a membership.', 1),
+  'max.poll.interval.ms': numeric('maxPollIntervalMs', 'The maximum time to process one batch of records.', 1),
+  'session.timeout.ms': numeric(
+    'sessionTimeoutMs',
+    'The time without a heartbeat after which the consumer is removed from its group.',
+    1,
+  ),
   'heartbeat.interval.ms': numeric('heartbeatIntervalMs', 'The interval between heartbeats.', 1),
-  'fetch.min.bytes': numeric('fetchMinBytes', 'The broker waits for this number of bytes.'),
-  'fetch.max.wait.ms': numeric('fetchMaxWaitMs', 'The longest time that it waits for them.'),
-  'fetch.max.bytes': numeric('fetchMaxBytes', 'The size of a response.', 1),
-  'max.partition.fetch.bytes': numeric('maxPartitionFetchBytes', 'The size of one partition in a response.', 1),
-  'client.rack': name('clientRack', 'The rack of the worker, to read from a replica nearby.'),
-  'check.crcs': flag('checkCrcs', 'Whether checksums are checked.'),
+  'fetch.min.bytes': numeric(
+    'fetchMinBytes',
+    'The minimum number of bytes that the broker collects before responding to a fetch.',
+  ),
+  'fetch.max.wait.ms': numeric('fetchMaxWaitMs', 'The maximum time that the broker waits for `fetch.min.bytes`.'),
+  'fetch.max.bytes': numeric('fetchMaxBytes', 'The maximum size of a fetch response, in bytes.', 1),
+  'max.partition.fetch.bytes': numeric(
+    'maxPartitionFetchBytes',
+    'The maximum number of bytes per partition in a fetch response.',
+    1,
+  ),
+  'client.rack': name('clientRack', "The worker's rack, used to fetch from a nearby replica."),
+  'check.crcs': flag('checkCrcs', 'Whether to verify checksums.'),
   'allow.auto.create.topics': flag('allowAutoTopicCreation', 'Whether the broker may create missing topics.'),
 }
 
 /** The worker also accepts these without a prefix. */
-export const TUNING: OtherSettings = noEffect('The client chooses buffers, retries and metrics itself.', [
+export const TUNING: OtherSettings = noEffect('The client manages buffers, retries and metrics automatically.', [
   'client.dns.lookup',
   'bootstrap.resolve.timeout.ms',
   'send.buffer.bytes',
@@ -130,19 +150,19 @@ function client(role: Role, config: ConfigDef, others: readonly OtherSettings[])
     noEffect("The worker's own setting applies.", ['connections.max.idle.ms']),
     refused('The worker runs no Java classes.', ['security.providers']),
     noEffect('The worker runs no interceptors.', ['confluent.monitoring.interceptor.*']),
-    noEffect('The providers of the worker resolve references.', ['config.providers']),
-    refused('A task uses the TLS settings of its worker. In the file of the worker, a copy of them is accepted.', [
+    noEffect("The worker's config providers resolve references.", ['config.providers']),
+    refused("Tasks use the worker's TLS settings. The worker configuration may repeat them with the same values.", [
       'ssl.*',
     ]),
-    refused('A task can only have its own `sasl.jaas.config` and `sasl.mechanism`.', ['sasl.*']),
+    refused('A task can override only `sasl.jaas.config` and `sasl.mechanism`.', ['sasl.*']),
   ]
   return { class: role, config: { ...config, ...connectionConfig }, otherSettings: [...others, ...shared] }
 }
 
 export const clients: Readonly<Record<Role, Plugin>> = {
   producer: client('producer', producerConfig, [
-    noEffect('The limit of the topic applies.', ['max.request.size']),
-    noEffect('The producer chooses these itself, and keeps the order of records.', [
+    noEffect("The topic's size limit applies.", ['max.request.size']),
+    noEffect('The producer manages these settings automatically, and preserves record order.', [
       'max.in.flight.requests.per.connection',
       'max.block.ms',
       'buffer.memory.allocation.strategy',
@@ -152,17 +172,17 @@ export const clients: Readonly<Record<Role, Plugin>> = {
       'partitioner.rack.aware',
       'client.rack',
     ]),
-    refused('The key decides the partition, as by default in Apache Kafka.', ['partitioner.class']),
+    refused("Records are partitioned by key, as with Apache Kafka's default partitioner.", ['partitioner.class']),
     refused('Remove the key with a transformation.', ['partitioner.ignore.keys'], ['false']),
     refused('The worker runs no Java classes.', ['interceptor.classes'], [`${MONITORING}ProducerInterceptor`]),
     refused('Set a converter.', ['key.serializer', 'value.serializer'], [`${BYTES}Serializer`]),
     refused('The worker manages transactions.', ['transactional.id', 'transaction.two.phase.commit.enable'], ['false']),
   ]),
   consumer: client('consumer', consumerConfig, [
-    noEffect('They are for commits and groups that sinks do not use.', ['auto.commit.interval.ms', 'share.*']),
+    noEffect('Sinks use neither auto-commit nor share groups.', ['auto.commit.interval.ms', 'share.*']),
     noEffect('The broker uses its default assignor.', ['group.remote.assignor']),
     refused('The worker commits when the sink has stored the records.', ['enable.auto.commit'], ['false']),
-    refused('Name the topic in `topics`.', ['exclude.internal.topics'], ['true']),
+    refused('List the topic in `topics`.', ['exclude.internal.topics'], ['true']),
     refused('The worker runs no Java classes.', ['interceptor.classes'], [`${MONITORING}ConsumerInterceptor`]),
     refused('Set a converter.', ['key.deserializer', 'value.deserializer'], [`${BYTES}Deserializer`]),
   ]),

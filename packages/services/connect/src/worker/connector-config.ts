@@ -12,7 +12,7 @@ import type { WorkerConfig } from './settings.ts'
 import type { Stage } from './tolerance.ts'
 
 const converter = (what: string): ConfigKey<string | null> =>
-  className(`The form of ${what} in the topics. Default: that of the worker.`, { default: null })
+  className(`The converter for record ${what}. Default: the worker's converter.`, { default: null })
 
 const aliases = (doc: string): ConfigKey<readonly string[]> =>
   list(doc, {
@@ -43,7 +43,7 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
   name: string('The name of the connector.', {
     check: (name: string) => (name === '' ? 'String may not be empty' : null),
   }),
-  'connector.class': className('The kind of connector.'),
+  'connector.class': className('The connector plugin to run.'),
   'tasks.max': int('The maximum number of tasks that share the work.', {
     default: 1,
     check: atLeast(1),
@@ -51,16 +51,18 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
   'key.converter': converter('keys'),
   'value.converter': converter('values'),
   'header.converter': converter('headers'),
-  transforms: aliases('Names of transformations. They change each record, in this order.'),
+  transforms: aliases('The names of the transformations to apply to each record, in order.'),
   predicates: aliases('Names of predicates for transformations.'),
   'errors.tolerance': string('`all`: the connector continues if a record cannot be converted or transformed.', {
     default: 'none',
     oneOf: ['none', 'all'],
   }),
-  'errors.retry.timeout': long('How long to retry after such an error, in ms. -1: forever.', { default: 0 }),
-  'errors.retry.delay.max.ms': long('The longest pause between two attempts.', { default: 60_000 }),
-  'errors.log.enable': boolean('Whether each such error is logged.', { default: false }),
-  'errors.log.include.messages': boolean('Whether the log contains the topic, partition and offset.', {
+  'errors.retry.timeout': long('How long to retry after a conversion or transformation error, in ms. -1: forever.', {
+    default: 0,
+  }),
+  'errors.retry.delay.max.ms': long('The maximum delay between retries.', { default: 60_000 }),
+  'errors.log.enable': boolean('Whether to log each record that fails.', { default: false }),
+  'errors.log.include.messages': boolean("Whether error logs include the record's topic, partition and offset.", {
     default: false,
   }),
 }
@@ -68,7 +70,7 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
 export const otherCommonSettings: readonly OtherSettings[] = [
   noEffect('A worker has one version of each plugin.', ['*.plugin.version']),
   noEffect('The connectors never start more than `tasks.max` tasks.', ['tasks.max.enforce']),
-  noEffect('The worker sets it for each task.', ['task.class']),
+  noEffect('Set by the worker for each task.', ['task.class']),
   noEffect('The values of config providers do not expire.', ['config.action.reload']),
 ]
 
@@ -83,12 +85,21 @@ export interface SinkConfig extends CommonConfig {
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
   ...commonConfig,
   topics: list('The topics to read.', { default: [] }),
-  'topics.regex': string('A pattern for the names of topics, instead of `topics`.', { default: '' }),
-  'errors.deadletterqueue.topic.name': string('The topic for records that cannot be processed.', { default: '' }),
-  'errors.deadletterqueue.topic.replication.factor': int('The replication factor of that topic.', { default: 3 }),
-  'errors.deadletterqueue.context.headers.enable': boolean('Whether headers say why the record is there.', {
-    default: false,
+  'topics.regex': string('A regular expression for the topics to read, as an alternative to `topics`.', {
+    default: '',
   }),
+  'errors.deadletterqueue.topic.name': string('The dead letter topic for records that cannot be processed.', {
+    default: '',
+  }),
+  'errors.deadletterqueue.topic.replication.factor': int('The replication factor of the dead letter topic.', {
+    default: 3,
+  }),
+  'errors.deadletterqueue.context.headers.enable': boolean(
+    'Whether to add headers that describe the failure to each dead letter.',
+    {
+      default: false,
+    },
+  ),
 }
 
 const DLQ_TOPIC_CONFIG = 'errors.deadletterqueue.topic.name'
@@ -125,26 +136,32 @@ export interface SourceConfig extends CommonConfig {
 }
 
 export const otherSourceSettings: readonly OtherSettings[] = [
-  noEffect('Only the worker has this setting.', ['topic.creation.enable']),
-  noEffect('A transaction has the records that the source has read at once.', ['transaction.boundary.interval.ms']),
+  noEffect('Applies only in the worker configuration.', ['topic.creation.enable']),
+  noEffect('Each transaction contains one batch of records from the source.', ['transaction.boundary.interval.ms']),
 ]
 
 export const sourceConfig: ConfigDefOf<SourceConfig> = {
   ...commonConfig,
-  'topic.creation.groups': aliases('Names of groups of new topics that have their own settings.'),
-  'exactly.once.support': string('`required`: refuse the connector if the worker does not support exactly once.', {
-    default: 'requested',
-    oneOf: ['requested', 'required'],
-  }),
-  'transaction.boundary': string('With both values, a transaction has the records that the source has read at once.', {
+  'topic.creation.groups': aliases('The names of topic creation groups, each with its own settings for new topics.'),
+  'exactly.once.support': string(
+    'With `required`, the connector is rejected unless the worker supports exactly-once delivery.',
+    {
+      default: 'requested',
+      oneOf: ['requested', 'required'],
+    },
+  ),
+  'transaction.boundary': string('With either value, each transaction contains one batch of records from the source.', {
     default: 'poll',
     oneOf: ['poll', 'interval'],
     importance: 'LOW',
   }),
-  'offsets.storage.topic': string('A topic for the offsets of only this connector. Default: that of the worker.', {
-    default: null,
-    importance: 'LOW',
-  }),
+  'offsets.storage.topic': string(
+    "A dedicated offsets topic for this connector. Default: the worker's offsets topic.",
+    {
+      default: null,
+      importance: 'LOW',
+    },
+  ),
 }
 
 /** All settings of a connector: the common ones, and its own. */

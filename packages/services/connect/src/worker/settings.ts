@@ -11,7 +11,7 @@ import { type ConfigDefOf, type Props, withPrefix } from '../config/read.ts'
 import { TUNING } from './client-settings.ts'
 
 const replicas = (topic: string): ConfigKey<number> =>
-  int(`The replication factor of ${topic}. -1: the default of the cluster.`, { default: -1, importance: 'LOW' })
+  int(`The replication factor of ${topic}. -1: the cluster default.`, { default: -1, importance: 'LOW' })
 
 const POLICY =
   /^(org\.apache\.kafka\.connect\.connector\.policy\.)?(All|None|Principal|Allowlist)(ConnectorClientConfigOverridePolicy)?$/
@@ -52,21 +52,21 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'group.id': string('Workers with the same group share the connectors.', { default: CONNECT_GROUP }),
   'session.timeout.ms': int('The group replaces a worker after this time without a heartbeat.', { default: 10_000 }),
   'heartbeat.interval.ms': int('The heartbeat interval.', { default: 3000 }),
-  'rebalance.timeout.ms': int('The time that workers have to stop tasks when the group changes.', { default: 60_000 }),
-  'config.storage.topic': string('The topic with the configurations of the connectors.', {
+  'rebalance.timeout.ms': int('How long workers may take to stop their tasks during a rebalance.', { default: 60_000 }),
+  'config.storage.topic': string('The topic that stores connector configurations.', {
     default: CONNECT_CONFIG_TOPIC,
   }),
-  'config.storage.replication.factor': replicas('this topic'),
+  'config.storage.replication.factor': replicas('the config topic'),
   'offset.storage.topic': string('The topic that stores source offsets.', {
     default: CONNECT_OFFSETS_TOPIC,
   }),
-  'offset.storage.partitions': int('The partitions of this topic.', { default: 25, importance: 'LOW' }),
-  'offset.storage.replication.factor': replicas('this topic'),
-  'status.storage.topic': string('The topic with the states of connectors and tasks.', {
+  'offset.storage.partitions': int('The partition count of the offsets topic.', { default: 25, importance: 'LOW' }),
+  'offset.storage.replication.factor': replicas('the offsets topic'),
+  'status.storage.topic': string('The topic that stores connector and task statuses.', {
     default: CONNECT_STATUS_TOPIC,
   }),
-  'status.storage.partitions': int('The partitions of this topic.', { default: 5, importance: 'LOW' }),
-  'status.storage.replication.factor': replicas('this topic'),
+  'status.storage.partitions': int('The partition count of the status topic.', { default: 5, importance: 'LOW' }),
+  'status.storage.replication.factor': replicas('the status topic'),
   'key.converter': className('The default converter for keys.', {
     default: 'org.apache.kafka.connect.json.JsonConverter',
   }),
@@ -76,27 +76,33 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'header.converter': className('The default converter for headers.', {
     default: 'org.apache.kafka.connect.storage.SimpleHeaderConverter',
   }),
-  'offset.flush.interval.ms': long('The interval between commits of offsets.', { default: 60_000, importance: 'LOW' }),
-  'task.shutdown.graceful.timeout.ms': long('The time that tasks have to stop.', { default: 5000, importance: 'LOW' }),
-  'topic.tracking.enable': boolean('Whether the worker remembers which topics a connector uses.', { default: true }),
+  'offset.flush.interval.ms': long('The interval between offset commits.', { default: 60_000, importance: 'LOW' }),
+  'task.shutdown.graceful.timeout.ms': long('How long to wait for tasks to stop gracefully.', {
+    default: 5000,
+    importance: 'LOW',
+  }),
+  'topic.tracking.enable': boolean('Whether the worker tracks which topics a connector uses.', { default: true }),
   'topic.tracking.allow.reset': boolean('Whether users may reset the tracked topics.', { default: true }),
   'topic.creation.enable': boolean('Whether sources create their topics.', { default: true }),
   'connector.client.config.override.policy': className(
-    'The settings of clients that connectors may override: `All`, `None`, those of the `Principal`, or an `Allowlist`.',
+    'Which client settings connectors may override: `All`, `None`, only credentials (`Principal`), or an `Allowlist`.',
     {
       default: 'All',
       check: (name: string) => (POLICY.test(name) ? null : 'The policies are All, None, Principal and Allowlist'),
     },
   ),
-  'connector.client.config.override.allowlist': list('The names for `Allowlist`, such as `linger.ms`.', {
-    default: [],
-  }),
+  'connector.client.config.override.allowlist': list(
+    'The settings that the `Allowlist` policy permits, such as `linger.ms`.',
+    {
+      default: [],
+    },
+  ),
   'exactly.once.source.support': string('Whether sources write each record exactly once.', {
     default: 'disabled',
     oneOf: ['disabled', 'preparing', 'enabled'],
   }),
   'ottla.trust.group.members': boolean(
-    'With authentication: whether every member of the group counts as a worker. Apache Kafka workers need it.',
+    'Whether to trust every group member as a worker when authentication is enabled. Required for Apache Kafka workers.',
     { default: false },
   ),
   'ottla.connector.allowed.paths': list(
@@ -115,13 +121,13 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     { default: [] },
   ),
   'ottla.connector.allowed.iam.identities': list(
-    "The AWS identities for those logins: `default` for the worker's own, `profile:NAME`, or a role's ARN.",
+    "The AWS identities for MSK IAM logins: `default` for the worker's own, `profile:NAME`, or a role's ARN.",
     { default: ['default'] },
   ),
 }
 
 export const otherWorkerSettings: readonly OtherSettings[] = [
-  implemented('The connection to the cluster, as for all commands.', [
+  implemented('Cluster connection settings, which are the same for all commands.', [
     'bootstrap.servers',
     'security.protocol',
     'sasl.*',
@@ -144,14 +150,14 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
   ]),
   TUNING,
   refused('The worker runs no Java classes.', ['security.providers']),
-  noEffect('The worker runs no Java classes. `--connector` loads connectors of your own.', [
+  noEffect('The worker runs no Java classes. `--connector` loads custom connectors.', [
     'plugin.path',
     'plugin.discovery',
     '*.plugin.version',
   ]),
-  noEffect('The topics of the worker always have JSON.', ['internal.key.converter*', 'internal.value.converter*']),
+  noEffect("The worker's internal topics always use JSON.", ['internal.key.converter*', 'internal.value.converter*']),
   noEffect('A task waits until its offsets are stored.', ['offset.flush.timeout.ms']),
-  noEffect('They tune the rebalances and the requests between Apache Kafka workers.', [
+  noEffect('These settings tune rebalances and requests between Apache Kafka workers.', [
     'connect.protocol',
     'scheduled.rebalance.max.delay.ms',
     'worker.sync.timeout.ms',
@@ -162,15 +168,17 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
     'rest.advertised.listener',
     'listeners.https.*',
   ]),
-  noEffect('The worker adds no headers, so pages of other sites cannot call it. A proxy can add them.', [
+  noEffect('The worker adds no headers, so browsers cannot call it from other origins. Use a proxy to add headers.', [
     'access.control.allow.origin',
     'access.control.allow.methods',
     'response.http.headers.config',
   ]),
-  refused('Users log in with a password. Name them with --users.', ['rest.extension.classes']),
-  refused('Users log in with a password. Name them with --users.', ['listeners.https.ssl.client.auth'], ['none']),
-  refused('`/admin` has the same port and the same users as the rest of the API.', ['admin.listeners']),
-  refused('There is no standalone mode. The offsets are in `offset.storage.topic`.', ['offset.storage.file.filename']),
+  refused('Users log in with a password. List them with --users.', ['rest.extension.classes']),
+  refused('Users log in with a password. List them with --users.', ['listeners.https.ssl.client.auth'], ['none']),
+  refused('`/admin` shares its port and users with the rest of the API.', ['admin.listeners']),
+  refused('There is no standalone mode. Offsets are stored in `offset.storage.topic`.', [
+    'offset.storage.file.filename',
+  ]),
   refused(
     'The worker creates its topics if they are missing.',
     ['internal.topics.automatic.creation.enable'],

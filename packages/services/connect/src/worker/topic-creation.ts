@@ -14,7 +14,7 @@ export const TOPIC_MAY_EXIST_ERRORS: ReadonlySet<string> = new Set([
 ])
 
 const count = (what: string): ConfigKey<number | null> =>
-  int(`The ${what} of new topics. -1: the default of the cluster.`, {
+  int(`The ${what} of new topics. -1: the cluster default.`, {
     default: null,
     check: (value: number) => (value > 0 || value === -1 ? null : 'Value must be positive, or -1'),
   })
@@ -42,7 +42,7 @@ export const defaultGroup: Plugin = {
   class: 'topic.creation.default',
   config: sizes,
   otherSettings: [
-    noEffect('This group has all topics that are in no other group.', ['include', 'exclude']),
+    noEffect('The default group contains all topics that match no other group.', ['include', 'exclude']),
     implemented('The configs of new topics, such as `retention.ms`.', ['*']),
   ],
 }
@@ -52,7 +52,10 @@ export const topicGroup: Plugin = {
   class: 'topic.creation.GROUP',
   config: groupConfig,
   otherSettings: [
-    implemented('The configs of new topics. From `default`, a group inherits only the two numbers above.', ['*']),
+    implemented(
+      'The configs of new topics. A group inherits only the partition count and replication factor from `default`.',
+      ['*'],
+    ),
   ],
 }
 

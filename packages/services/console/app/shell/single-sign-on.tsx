@@ -5,7 +5,7 @@ import { currentUrl, query, withQuery } from '../state/route.ts'
 
 const FAILURES: Readonly<Record<LoginFailure, string>> = {
   expired: 'This login expired, or was started in another tab or browser. Try again.',
-  denied: 'The identity provider denied access, or the login was cancelled.',
+  denied: 'The identity provider denied access, or the login was canceled.',
   provider: "The login could not be completed with the identity provider. The console's log shows the reason.",
   token:
     "The identity provider logged you in, but the brokers rejected your access token. Ask an administrator to compare the issuer and audience in the console's log with the brokers' OAUTHBEARER settings.",

@@ -44,7 +44,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/acls',
-    summary: 'Deletes one ACL. The body is an entry of the list',
+    summary: 'Deletes one ACL. The body is an entry from the ACL list',
     responseType: 'Done',
     body: AclBody,
     run: async (call) => {

@@ -33,7 +33,7 @@ export const auditRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/usage',
-    summary: 'Who has produced and consumed the records of a topic. Requires READ on the audit topic',
+    summary: 'The users who produced to or consumed from a topic. Requires READ on the audit topic',
     query: { days: 'The number of days to include. Default: 7' },
     responseType: 'TopicUsage',
     run: async ({ kafka, brokers, clock, path, query, signal }): Promise<TopicUsage> => {

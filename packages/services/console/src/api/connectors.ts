@@ -81,7 +81,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connectors/{connector}/settings',
-    summary: 'All settings of a connector, with an explanation',
+    summary: 'All settings of a connector, with descriptions',
     responseType: 'Settings',
     run: settings,
   },
@@ -89,7 +89,7 @@ export const connectorRoutes: readonly Route[] = [
     method: 'PATCH',
     path: '/api/connectors/{connector}/settings',
     summary:
-      'Changes settings of a connector: `set` has new values, `reset` names settings to restore to their defaults. The connector restarts',
+      'Changes settings of a connector: `set` contains new values, `reset` names settings to restore to their defaults. The connector restarts',
     responseType: 'Settings',
     body: SettingsChange,
     run: async (call) => {

@@ -10,7 +10,7 @@ export const demoRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/demo',
-    summary: 'Starts a small shop that writes and reads topics whose names begin with `demo-`',
+    summary: 'Starts the demo shop, which uses topics whose names begin with `demo-`',
     responseType: 'Done',
     run: async (call) => {
       const { mayWrite } = await schemaRights(call)

@@ -31,7 +31,7 @@ export const failureRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/readers',
-    summary: 'The groups that would get a record again if it is redriven to this original topic',
+    summary: 'The groups that would receive a record again if it is redriven to this original topic',
     responseType: 'TopicReaders',
     run: async ({ kafka, path, signal }): Promise<TopicReaders> => ({
       groups: await kafka.admin().deadLetters.groupsOf(path['topic']!, { signal }),
@@ -41,8 +41,8 @@ export const failureRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/topics/{topic}/redrive',
     summary:
-      'Redrives each waiting record once, to the group that failed. `only` is an entry of the failures. ' +
-      'With `toOriginal`, the records of that original topic are written to it instead, and all its groups get them again. ' +
+      'Redrives each pending record once, to the group that failed. `only` selects one entry from the failure list. ' +
+      'With `toOriginal`, the records of that original topic are written to it instead, and all its groups receive them again. ' +
       'With `delete`, the records are deleted afterwards. Stops when the caller disconnects. Each line reports progress',
     query: UNMASK,
     responseType: 'RedriveProgress',

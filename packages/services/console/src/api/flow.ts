@@ -28,7 +28,8 @@ export const flowRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/flow',
-    summary: 'Which clients, connectors and groups write which topics, and which groups read them',
+    summary:
+      'The data flow graph: the clients, connectors and groups that write to each topic, and the groups that consume it',
     responseType: 'Flow',
     run: flow,
   },

@@ -84,7 +84,7 @@ export const groupRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/groups/{group}/plan',
     summary:
-      'Shows what a reset would change. `topics` names the topics, and one of `to` (start or end), `time` (ms), `offset`, `shift` and `group` (another one) the new position',
+      "Previews an offset reset for `topics`. Specify the new position with one of `to` (start or end), `time` (ms), `offset`, `shift` or `group` (another group's offsets)",
     responseType: 'ResetPlan',
     body: Reset,
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {

@@ -11,7 +11,7 @@ export function openApi(routes: readonly Route[]): Promise<object> {
   return openApiDocument(withBodies, {
     title: 'Ottla console',
     description:
-      'A 64-bit integer is a string, because JSON numbers lose precision above 2^53. Times are ms since 1970.',
+      'A 64-bit integer is a string, because JSON numbers lose precision above 2^53. Times are epoch milliseconds.',
     schemas: { ...schemas, Done: DONE, Description: { type: 'object' } },
     errorSchema: { $ref: '#/components/schemas/ApiFailure' },
     authSchemes: ['basic'],

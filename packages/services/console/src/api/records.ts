@@ -27,9 +27,9 @@ const SEARCH = {
   at: 'The offset, the time or the group for `start`',
   partition: 'Only this partition',
   isolation:
-    '`committed` returns only the records that a consumer with read_committed gets: no aborted ones, and none from the first open transaction of a partition on. Default `uncommitted`',
+    "`committed` behaves like a read_committed consumer: it omits aborted records, and stops at each partition's first open transaction. Default `uncommitted`",
   limit: `The maximum number of records. Default ${DEFAULT_LIMIT}`,
-  after: 'The field `next` of an earlier response: the search continues there',
+  after: 'The `next` value of a previous response, to resume that search',
   ...KEY_WINDOW,
   ...UNMASK,
 }
@@ -51,9 +51,9 @@ export const recordRoutes: readonly Route[] = [
     summary: 'Exports matching records in full, one per line',
     query: {
       ...SEARCH,
-      format: '`csv` for a table. Otherwise each line is JSON',
+      format: '`csv` exports CSV. The default is newline-delimited JSON',
       without:
-        'Partitions that may be missing, for example `2,5`. If another one cannot be read, the export ends with an error',
+        'Partitions that may be omitted, for example `2,5`. The export fails if any other partition cannot be read',
     },
     responseType: 'RecordRow',
     isStream: true,
@@ -67,7 +67,7 @@ export const recordRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/records/{partition}/{offset}',
     operationId: 'getRecord',
     summary: 'One record, and which groups have consumed it',
-    query: { whole: '1 returns all bytes of large values', ...KEY_WINDOW, ...UNMASK },
+    query: { whole: 'Set to 1 to return large values in full', ...KEY_WINDOW, ...UNMASK },
     responseType: 'WholeRecord',
     run: async (call): Promise<WholeRecord> => {
       const { path, query } = call
@@ -80,7 +80,7 @@ export const recordRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/volume',
     summary: 'A histogram of record timestamps',
-    query: { since: 'Only records from this time on, in ms since 1970' },
+    query: { since: 'Only records at or after this time, in epoch milliseconds' },
     responseType: 'Volume',
     run: async ({ volumes, watcher, clock, path, query }): Promise<Volume> => {
       const since = query.get('since')

@@ -72,7 +72,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/schemas/{subject}',
-    summary: 'Deletes all versions of a subject. Their ids stay, so consumers can still read old records',
+    summary: 'Deletes all versions of a subject. Their ids remain valid, so consumers can still read old records',
     responseType: 'Done',
     run: withPermission('WRITE', async (subjects, call) => {
       await subjects.delete(call.path['subject']!)
@@ -118,8 +118,8 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas/{subject}/versions/{version}/changes',
-    summary: 'Compares a version with another one: their lines, and whether each can read the records of the other',
-    query: { from: 'The other version. Default: the one before' },
+    summary: 'Compares two versions line by line, and checks whether each can read records written with the other',
+    query: { from: 'The version to compare with. Default: the previous version' },
     responseType: 'SchemaChanges',
     run: withPermission('READ', (subjects, { path, query }) =>
       subjects.changes(path['subject']!, query.get('from'), path['version']!),

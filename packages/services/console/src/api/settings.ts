@@ -21,14 +21,14 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
       method: 'GET',
       path: `/api/${type}s/{${type}}/settings`,
       ...(type === 'topic' ? { operationId: 'getTopicSettings' as const } : {}),
-      summary: `All settings of a ${type}, with their origin and an explanation`,
+      summary: `All settings of a ${type}, with their sources and descriptions`,
       responseType: 'Settings',
       run: async (call) => await settingsOf(call, resourceOf(call)),
     },
     {
       method: 'PATCH',
       path: `/api/${type}s/{${type}}/settings`,
-      summary: `Changes settings of a ${type}: \`set\` has new values, \`reset\` names settings to restore to their defaults`,
+      summary: `Changes settings of a ${type}: \`set\` contains new values, \`reset\` names settings to restore to their defaults`,
       responseType: 'Settings',
       body: SettingsChange,
       run: async (call) => {

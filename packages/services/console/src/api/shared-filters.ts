@@ -73,7 +73,7 @@ export const sharedFilterRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: PATH,
-    summary: 'Deletes the shared filter with this `name`. Returns the other filters of the topic',
+    summary: 'Deletes the shared filter with this `name`. Returns the remaining filters of the topic',
     responseType: 'SharedFilters',
     body: FilterName,
     run: async (call): Promise<SharedFilters> => {

@@ -65,7 +65,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'PATCH',
     path: '/api/topics/{topic}',
-    summary: 'Adds partitions until the topic has `partitions`',
+    summary: "Increases the topic's partition count to `partitions`",
     responseType: 'Done',
     body: MorePartitions,
     run: async (call) => {
@@ -90,7 +90,7 @@ export const topicRoutes: readonly Route[] = [
     method: 'DELETE',
     path: '/api/topics/{topic}/records',
     summary:
-      'Deletes all records of a topic, or with `partition` and `before` those before an offset. The topic is kept',
+      'Deletes all records of a topic, or only those in `partition` that precede the offset `before`. The topic is kept',
     responseType: 'Done',
     body: RecordsToDelete,
     run: async (call) => {

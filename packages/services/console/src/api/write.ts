@@ -38,9 +38,9 @@ export const writeRoutes: readonly Route[] = [
     summary:
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
-      'With `schemaId`, the value is JSON, and is written with this schema of the registry. ' +
+      'With `schemaId`, the value is JSON, and is serialized with that registry schema. ' +
       'With `madeUp` and `schemaId`, each copy gets a newly generated value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
-      '`failed` has the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
+      '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
     responseType: 'WrittenRecords',
     body: WriteBody,
     run: write,

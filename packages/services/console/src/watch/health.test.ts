@@ -25,7 +25,7 @@ it('reports a broker that is cut off from the controller before it is fenced', a
   cluster.network.partition((from, to) => from !== to && hosts.includes(from) && hosts.includes(to))
   await cluster.clock.runFor(20_000)
   expect((await look()).problems).toMatchObject([
-    { subject: 'broker 2', isBad: true, text: 'does not reach the active controller.' },
+    { subject: 'broker 2', isBad: true, text: 'cannot reach the active controller.' },
   ])
   cluster.network.heal()
   await cluster.clock.runFor(20_000)

@@ -34,10 +34,10 @@ export function eventRoutes(live: FeedManager, tokens: Tokens): Route[] {
     {
       method: 'GET',
       path: '/topics/:topic/events',
-      summary: 'Sends the records of one topic, or of several with commas between them, as server-sent events',
+      summary: 'Streams records from one or more comma-separated topics as server-sent events',
       query: {
         from: 'latest (default), earliest, state, or a time such as 2026-01-31T12:00:00Z.',
-        cursor: 'The id of an event. The stream resumes after it.',
+        cursor: 'The id of the event after which the stream resumes.',
         key: 'Only records with this key. May be repeated.',
         ...READ_FORMAT_QUERY,
       },

@@ -31,7 +31,7 @@ export function queueRoutes(queues: Queues): Route[] {
     {
       method: 'POST',
       path: '/share-groups/:group/receive',
-      summary: 'Takes records of a share group. Others get them again unless they are acknowledged within `lockMs`',
+      summary: 'Acquires records for a share group. They are redelivered unless acknowledged within `lockMs`',
       query: READ_FORMAT_QUERY,
       body: Receive,
       example: { records: [{ ...RECORD_EXAMPLE, deliveryCount: 1 }], receipt: 'eyJicm9r…', lockMs: 30_000 },
@@ -40,7 +40,7 @@ export function queueRoutes(queues: Queues): Route[] {
     {
       method: 'POST',
       path: '/share-groups/:group/acknowledge',
-      summary: 'Accepts, releases or rejects all records of one receive, on any gateway',
+      summary: 'Accepts, releases or rejects all records from one receive call, on any gateway',
       body: Acknowledgement,
       handle: async (exchange) => {
         const body = await exchange.json(Acknowledgement)

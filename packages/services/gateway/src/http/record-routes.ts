@@ -39,7 +39,8 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics/:topic/records',
-    summary: 'Writes records, with the latest schemas of the topic if it has some. 207 means that some have failed',
+    summary:
+      "Writes records, using the topic's latest schemas if any exist. Status 207 indicates that some records failed",
     query: FORMAT_QUERY,
     headers: IDEMPOTENCY,
     body: NewRecords,
@@ -50,7 +51,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/topics/:topic/partitions/:partition/records',
-    summary: 'Reads committed records from an offset on',
+    summary: 'Reads committed records, starting at an offset',
     query: {
       offset: 'A number, earliest (default) or latest. Continue with `next` from the response.',
       limit: 'The maximum number of records. Default 100.',

@@ -61,6 +61,5 @@ export const topicField: v.GenericSchema<unknown, string> = v.pipe(
 
 export const MAX_RECORDS = 10_000
 export const IDEMPOTENCY: Readonly<Record<string, string>> = {
-  'Idempotency-Key':
-    'With the same key and the same body, a repeated request writes nothing and gets the same offsets.',
+  'Idempotency-Key': 'Repeating a request with the same key and body writes nothing and returns the original offsets.',
 }

@@ -79,7 +79,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
   {
     method: 'GET',
     path: '/subscription',
-    summary: 'Lists the topics of the subscription',
+    summary: 'Lists the subscribed topics',
     example: { topics: ['orders'] },
     handle: async (_, instance) => reply({ topics: await instance.topics() }),
   },
@@ -101,15 +101,15 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
   {
     method: 'GET',
     path: '/assignments',
-    summary: 'Lists the partitions of a consumer',
+    summary: 'Lists the partitions assigned to a consumer',
     example: { partitions: [PARTITION_EXAMPLE] },
     handle: (_, instance) => Promise.resolve(reply({ partitions: instance.assignment })),
   },
   {
     method: 'POST',
     path: '/offsets',
-    summary: 'Commits all delivered records, or these. The group stores each offset plus 1',
-    query: { async: 'It has no effect: the response always waits for the commit.' },
+    summary: 'Commits the given offsets, or those of all delivered records. The group stores each offset plus 1',
+    query: { async: 'Ignored: the response always waits for the commit.' },
     body: Commit,
     example: [],
     handle: async (exchange, instance) => {
@@ -130,7 +130,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
   {
     method: 'POST',
     path: '/positions',
-    summary: 'Moves a consumer to offsets',
+    summary: 'Seeks to the given offsets',
     body: Seek,
     handle: async (exchange, instance) => {
       for (const one of (await exchange.json(Seek)).offsets) instance.seek(one, one.offset)
@@ -141,8 +141,11 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
   {
     method: 'GET',
     path: '/records',
-    summary: 'Returns the next records, in the format of the consumer',
-    query: { timeout: 'How long to wait for records, in ms.', max_bytes: 'The maximum for keys and values.' },
+    summary: "Returns the next records, in the consumer's format",
+    query: {
+      timeout: 'How long to wait for records, in ms.',
+      max_bytes: 'The maximum total size of keys and values, in bytes.',
+    },
     example: [{ ...PARTITION_EXAMPLE, key: 'YQ==', value: 'aGk=', offset: 7, timestamp: 1_700_000_000_000 }],
     handle: consume,
   },
@@ -164,7 +167,7 @@ export function consumerRoutes(instances: Instances, ownUrl: string | null): Rou
     {
       method: 'POST',
       path: '/consumers/:group',
-      summary: 'Creates a consumer. It lives in the gateway at `base_uri`',
+      summary: 'Creates a consumer on the gateway instance at `base_uri`',
       body: NewConsumer,
       example: { instance_id: 'a', base_uri: 'http://127.0.0.1:8082/consumers/billing/instances/a' },
       handle: (exchange) => create(exchange, instances, ownUrl),

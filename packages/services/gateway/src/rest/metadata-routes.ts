@@ -56,7 +56,7 @@ export const metadataRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/topics/:topic/partitions/:partition/offsets',
-    summary: 'Returns the first offset of a partition, and the one after its last record',
+    summary: "Returns a partition's start offset and its exclusive end offset",
     example: { beginning_offset: 0, end_offset: 8 },
     handle: async ({ caller: { kafka }, topic, partition }) => {
       await requirePartition(kafka, topic, partition)

@@ -41,7 +41,7 @@ export const produceRoutes: readonly Route[] = [
   {
     ...common,
     path: '/topics/:topic',
-    summary: 'Writes records. Each has its own result in `offsets`',
+    summary: 'Writes records, and returns one result per record in `offsets`',
     handle: (exchange) => produce(exchange, null),
   },
   {

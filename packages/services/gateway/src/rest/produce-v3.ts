@@ -64,7 +64,8 @@ export const version3Routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/v3/clusters/:cluster/topics/:topic/records',
-    summary: 'Writes one record, or a stream of them. Each gets a line with its own `error_code`',
+    summary:
+      'Writes one record or a stream of records. The response contains one line per record, with its own `error_code`',
     headers: IDEMPOTENCY,
     body: Produce,
     example: { ...RESULT, timestamp: '2026-01-31T12:00:00.000Z', value: { type: 'JSON', size: 12 } },

@@ -4,12 +4,12 @@ import type { Problem, Settings } from '@ottla/console'
 import * as v from 'valibot'
 import { CONTAINS, orReason, TOPIC, type Tool, text, tool, withoutCharts } from './tool.ts'
 
-const LAG = '`unread` is the lag in records, and `lagMs` the age of the oldest record that is not read'
+const LAG = '`unread` is the lag in records, and `lagMs` the age of the oldest unread record'
 
 export const clusterTools: readonly Tool[] = [
   tool(
     'cluster_health',
-    'Start here. The problems of the cluster (offline or under-replicated partitions, consumers that lag or have stopped, full disks, failed connectors), its brokers, and its controller quorum',
+    'Start here. Reports cluster problems (offline or under-replicated partitions, lagging or stopped consumers, full disks, failed connectors), the brokers, and the controller quorum',
     {},
     async (_, { get }) => {
       const { clusterId, topics, partitions, groups, problems, unchecked, outage } = await get('getOverview', {})
@@ -31,7 +31,7 @@ export const clusterTools: readonly Tool[] = [
   ),
   tool(
     'list_topics',
-    'The topics with their partitions, replication factor, number of records, size, and time of the last write',
+    'Lists topics with their partitions, replication factor, record count, size and last write time',
     { contains: CONTAINS, internal: v.optional(v.pipe(v.boolean(), v.description('Also list internal topics'))) },
     async ({ contains = '', internal = false }, { get, controlResources }) => {
       const control = await controlResources()
@@ -55,7 +55,7 @@ export const clusterTools: readonly Tool[] = [
   ),
   tool(
     'describe_topic',
-    'One topic: its owner and description, the schemas of its keys and values, its configs that are not defaults, the groups that read it, and the offsets and replicas of its partitions',
+    'Describes a topic: its owner, description, key and value schemas, non-default configs, consumer groups, and partition offsets and replicas',
     { topic: TOPIC },
     async (path, { get, controlResources }) => {
       if (isControlTopic(path.topic, await controlResources()))
@@ -83,7 +83,7 @@ export const clusterTools: readonly Tool[] = [
   ),
   tool(
     'list_groups',
-    `The consumer groups with their status and lag, the largest lag first. ${LAG}`,
+    `Lists consumer groups with their status and lag, the largest lag first. ${LAG}`,
     { contains: CONTAINS },
     async ({ contains = '' }, { get, controlResources }) => {
       const control = await controlResources()
@@ -97,7 +97,7 @@ export const clusterTools: readonly Tool[] = [
   ),
   tool(
     'describe_group',
-    `One consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
+    `Describes a consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
     { group: text('The id of a group') },
     async (path, { get, controlResources }) => {
       if (isControlGroup(path.group, await controlResources()))

@@ -19,25 +19,27 @@ const SEARCH = {
   start: v.optional(
     v.pipe(
       v.picklist(['newest', 'oldest', 'offset', 'time', 'group']),
-      v.description('`newest` (the default) goes backwards, and all others forwards. The last three need `at`'),
+      v.description(
+        '`newest` (the default) searches backward, and the other values search forward. The last three require `at`',
+      ),
     ),
   ),
-  at: v.optional(text('An offset, a time in ms since 1970, or the id of a group, as `start` says')),
+  at: v.optional(text('An offset, a time in epoch milliseconds, or a group id, depending on `start`')),
   partition: v.optional(PARTITION),
-  limit: v.optional(integer('The most records. Default 10', 1, 50)),
+  limit: v.optional(integer('The maximum number of records. Default 10', 1, 50)),
   after: v.optional(text('`next` of the previous result, to continue that search')),
 }
 
 export const recordTools: readonly Tool[] = [
   tool(
     'search_records',
-    'Finds committed records of a topic, decoded with their schemas. Long values are cut off: get_record has the rest. A search that reaches its deadline returns what it has found, and `next`',
+    "Searches a topic's committed records, decoded with their schemas. Long values are truncated: use get_record for the rest. A search that reaches its deadline returns partial results and a `next` cursor",
     SEARCH,
     search,
   ),
   tool(
     'get_record',
-    'One record with its key, value and headers, and the groups that have read it',
+    'Returns one record with its key, value and headers, and the groups that have read it',
     { topic: TOPIC, partition: PARTITION, offset: OFFSET },
     async ({ topic, partition, offset }, { get, controlResources }) => {
       checkTopic(topic, await controlResources())
@@ -49,8 +51,11 @@ export const recordTools: readonly Tool[] = [
   ),
   tool(
     'query_sql',
-    'Runs one SELECT over the records that topics have now, in the dialect of ksqlDB. It reads the streams and tables of the SQL server, and each topic without a declaration. Example: select region, count(*), sum(total) from orders group by region',
-    { query: text('One SELECT statement'), limit: v.optional(integer('The most rows. Default 50', 1, 1000)) },
+    "Runs one SELECT over the current contents of topics, in the ksqlDB dialect. It can query the SQL server's streams and tables, and any topic without declaring it first. Example: select region, count(*), sum(total) from orders group by region",
+    {
+      query: text('One SELECT statement'),
+      limit: v.optional(integer('The maximum number of rows. Default 50', 1, 1000)),
+    },
     async ({ query, limit = 50 }, { sql, signal, controlResources }) => {
       const control = await controlResources()
       return await sql(query, { limit, signal, checkTopic: (topic) => checkTopic(topic, control) })

@@ -10,7 +10,7 @@ export const CONNECTOR: v.GenericSchema<string> = text('The name of a connector'
 export const serviceTools: readonly Tool[] = [
   tool(
     'list_schemas',
-    'The subjects of the schema registry, each with the number of its newest version',
+    "Lists the schema registry's subjects with their latest version numbers",
     { contains: CONTAINS },
     async ({ contains = '' }, { get }) => ({
       subjects: (await get('listSubjects', {})).subjects.filter(({ name }) => name.includes(contains)),
@@ -18,7 +18,7 @@ export const serviceTools: readonly Tool[] = [
   ),
   tool(
     'get_schema',
-    'The Avro, Protobuf or JSON schema of a subject, its versions and its compatibility level',
+    'Returns the Avro, Protobuf or JSON schema of a subject, its versions and its compatibility level',
     { subject: text('For example orders-value'), version: v.optional(integer('Default: the newest', 1, 2 ** 31 - 1)) },
     async ({ subject, version }, { get }) => {
       const { versions, ownLevel, defaultLevel } = await get('getSubject', { subject })
@@ -29,7 +29,7 @@ export const serviceTools: readonly Tool[] = [
   ),
   tool(
     'list_connectors',
-    'The connectors of Kafka Connect with their status and lag',
+    'Lists Kafka Connect connectors with their status and lag',
     {},
     async (_, { get, hasTags }) => {
       const { connectors } = await get('listConnectors', {})
@@ -41,7 +41,7 @@ export const serviceTools: readonly Tool[] = [
   ),
   tool(
     'describe_connector',
-    'One connector with its tasks, the error of each failed task, and its position. Its config is left out, because it can hold passwords',
+    'Describes a connector: its tasks, their errors, and its position. The config is omitted because it can contain passwords',
     { connector: CONNECTOR },
     async (path, { get, hasTags }) => {
       const { connector, parts, positions } = await get('getConnector', path)

@@ -64,7 +64,7 @@ export const TOPIC: v.GenericSchema<string> = v.pipe(
   v.maxLength(249),
   v.description('The name of a topic'),
 )
-export const PARTITION: v.GenericSchema<number> = integer('The number of a partition', 0, 2 ** 31 - 1)
+export const PARTITION: v.GenericSchema<number> = integer('The partition number', 0, 2 ** 31 - 1)
 export const CONTAINS: v.OptionalSchema<v.GenericSchema<string>, undefined> = v.optional(
   text('Only names that contain this string'),
 )

@@ -7,11 +7,11 @@ import { integer, TOPIC, type Tool, text, tool } from './tool.ts'
 export const writeTools: readonly Tool[] = [
   tool(
     'create_topic',
-    'Creates a topic with the default configs of the brokers',
+    "Creates a topic with the brokers' default configs",
     {
       topic: TOPIC,
-      partitions: v.optional(integer('Default: that of the brokers', 1, 1000)),
-      replicationFactor: v.optional(integer('Default: that of the brokers', 1, 32_767)),
+      partitions: v.optional(integer('Default: the broker setting', 1, 1000)),
+      replicationFactor: v.optional(integer('Default: the broker setting', 1, 32_767)),
     },
     async ({ topic, partitions, replicationFactor }, { console, signal, controlResources }) => {
       checkTopic(topic, await controlResources())
@@ -25,13 +25,13 @@ export const writeTools: readonly Tool[] = [
   ),
   tool(
     'produce_record',
-    'Appends one record to an existing topic. If the topic has a schema for its values, `value` is JSON that fits it',
+    'Appends one record to an existing topic. If the topic uses a value schema, `value` must be JSON that conforms to it',
     {
       topic: TOPIC,
       key: v.optional(text('The key as a string')),
       value: text('The value as a string'),
       headers: v.optional(v.record(v.string(), v.string())),
-      withoutSchema: v.optional(v.pipe(v.boolean(), v.description('For a cluster that has no schema registry'))),
+      withoutSchema: v.optional(v.pipe(v.boolean(), v.description('Set this if the cluster has no schema registry'))),
     },
     async ({ topic, key, value, headers = {}, withoutSchema = false }, { console, get, signal, controlResources }) => {
       checkTopic(topic, await controlResources())

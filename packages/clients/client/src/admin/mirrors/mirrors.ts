@@ -209,7 +209,7 @@ export class Mirrors {
       const status = await this.describe(name, call)
       if (status.state === 'stopped') return status
       if (status.state === 'mirroring' || status.state === 'paused') {
-        throw new KafkaError('ABORTED', `the promotion of the mirror "${name}" was cancelled`)
+        throw new KafkaError('ABORTED', `the promotion of the mirror "${name}" was canceled`)
       }
       if (refusesGaps) await this.#refuseGaps(status, call)
       await onStatus?.(status)

@@ -52,7 +52,7 @@ export interface CaptureContext<C extends CaptureConfig = CaptureConfig> {
 }
 
 export function patterns(what: string): ConfigKey<readonly string[]> {
-  const doc = `Patterns for the names of ${what}. A pattern must match the whole name.`
+  const doc = `Regular expressions for the ${what}. Each must match the entire name.`
   const checked = string(doc, { check: (text: string) => validatePatterns(splitPatterns(text)) })
   return { ...list(doc, { default: [] }), read: (text) => splitPatterns(checked.read(text)) }
 }
@@ -66,7 +66,7 @@ export function mode(doc: string, oneOf: readonly [string, ...string[]]): Config
 const snapshotFlag = (what: string): ConfigKey<boolean> =>
   boolean(`With snapshot.mode=configuration_based: whether the connector ${what}.`, { default: false })
 const adjustment = (what: string): ConfigKey<string> =>
-  mode(`How characters that Avro forbids are replaced in the names of ${what}.`, ['none', 'avro', 'avro_unicode'])
+  mode(`How to replace characters that Avro forbids in the names of ${what}.`, ['none', 'avro', 'avro_unicode'])
 
 export const SNAPSHOT_MODES = [
   'initial',
@@ -80,14 +80,16 @@ export const SNAPSHOT_MODES = [
 ] as const
 
 export const captureConfig: ConfigDefOf<CaptureConfig> = {
-  'topic.prefix': string('The first part of the names of all topics.'),
+  'topic.prefix': string('The prefix of all topic names.'),
   'topic.delimiter': string('The delimiter between the parts of a topic name.', { default: '.' }),
   'table.include.list': patterns('tables to read, such as `public.orders`'),
-  'table.exclude.list': patterns('tables to leave out'),
+  'table.exclude.list': patterns('tables to exclude'),
   'column.include.list': patterns('columns to read, such as `public.orders.id`'),
-  'column.exclude.list': patterns('columns to leave out of the value'),
-  'column.propagate.source.type': patterns('columns whose schema names their type in the database'),
-  'datatype.propagate.source.type': patterns('types that schemas name, such as `public.orders.varchar`'),
+  'column.exclude.list': patterns('columns to exclude from the value'),
+  'column.propagate.source.type': patterns('columns whose database type is recorded in their schema'),
+  'datatype.propagate.source.type': patterns(
+    'database types to record in column schemas, such as `public.orders.varchar`',
+  ),
   'message.key.columns': string(
     'Custom key columns per table, such as `public.orders:shop,number;public.items:code`.',
     {
@@ -99,14 +101,16 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     },
   ),
   'snapshot.mode': mode(
-    'When the connector reads whole tables before it follows the log. initial: once. when_needed: even if the log is lost.',
+    'When to snapshot the tables before streaming changes. initial: only once. when_needed: also when the log position is no longer available.',
     SNAPSHOT_MODES,
   ),
-  'snapshot.mode.configuration.based.snapshot.data': snapshotFlag('reads the tables at each start'),
-  'snapshot.mode.configuration.based.snapshot.on.data.error': snapshotFlag('reads the tables if the log is lost'),
-  'snapshot.mode.configuration.based.start.stream': snapshotFlag('follows the log'),
-  'snapshot.include.collection.list': patterns('tables that the snapshot reads, if it should not read all'),
-  'snapshot.select.statement.overrides': list('Tables that the snapshot reads with a query of their own.', {
+  'snapshot.mode.configuration.based.snapshot.data': snapshotFlag('takes a snapshot on every startup'),
+  'snapshot.mode.configuration.based.snapshot.on.data.error': snapshotFlag(
+    'takes a snapshot when its log position is no longer available',
+  ),
+  'snapshot.mode.configuration.based.start.stream': snapshotFlag('streams changes'),
+  'snapshot.include.collection.list': patterns('tables to which the snapshot is restricted'),
+  'snapshot.select.statement.overrides': list('The tables that use a custom snapshot query.', {
     default: [],
   }),
   'snapshot.fetch.size': int('The number of rows to read per batch.', { default: 10_240, check: atLeast(1) }),
@@ -121,13 +125,17 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'tombstones.on.delete': boolean('Whether a tombstone follows each deletion, so that compaction removes the row.', {
     default: true,
   }),
-  'decimal.handling.mode': mode('Decimals as exact numbers, as strings, or as double, which loses digits.', [
-    'precise',
-    'string',
-    'double',
+  'decimal.handling.mode': mode(
+    'How to represent decimals: exactly, as strings, or as doubles, which can lose precision.',
+    ['precise', 'string', 'double'],
+  ),
+  'binary.handling.mode': mode('How to represent binary columns: as bytes or as encoded strings.', [
+    'bytes',
+    'base64',
+    'base64-url-safe',
+    'hex',
   ]),
-  'binary.handling.mode': mode('Binary columns as bytes or as strings.', ['bytes', 'base64', 'base64-url-safe', 'hex']),
-  'time.precision.mode': mode('The types for dates and times without a time zone.', [
+  'time.precision.mode': mode('How to represent dates and times without a time zone.', [
     'adaptive',
     'adaptive_time_microseconds',
     'connect',
@@ -138,11 +146,11 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'field.name.adjustment.mode': adjustment('fields'),
   'schema.name.adjustment.mode': adjustment('schemas'),
   'event.converting.failure.handling.mode': mode(
-    'For a value that its schema cannot hold. fail stops the task. warn and skip send null. default: warn for NaN and infinity in decimals, otherwise fail.',
+    'How to handle a value that its schema cannot represent. fail stops the task, while warn and skip send null. default warns about NaN and infinity in decimals, and otherwise fails.',
     ['default', 'fail', 'warn', 'skip'],
   ),
   'event.processing.failure.handling.mode': mode(
-    'For a change that cannot become a record. fail stops the task. The others leave the change out.',
+    'How to handle a change that cannot be converted to a record. fail stops the task, and the other modes skip the change.',
     ['fail', 'warn', 'skip', 'ignore'],
   ),
   'heartbeat.interval.ms': int('How often the connector sends a heartbeat record. 0: never.', { default: 0 }),

@@ -9,9 +9,9 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'column.mask.hash.*',
     'column.mask.hash.v2.*',
   ]),
-  implemented('Patterns for columns whose values are cut to this length.', ['column.truncate.to.*.chars']),
+  implemented('Patterns for columns whose values are truncated to this length.', ['column.truncate.to.*.chars']),
   implemented('The query for the snapshot of this table.', ['snapshot.select.statement.overrides.*']),
-  noEffect('The worker asks for records when it can send them, so there is no queue, cache or thread to tune.', [
+  noEffect('The worker polls for records when it can send them, so there is no queue, cache or thread to tune.', [
     'max.batch.size',
     'max.queue.size',
     'max.queue.size.in.bytes',
@@ -24,7 +24,7 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'memory.management.*',
     'internal.*',
   ]),
-  noEffect('A snapshot begins at once and reads one table after the other, all as they were at the same moment.', [
+  noEffect('A snapshot starts immediately and reads the tables sequentially, as of a single point in time.', [
     'snapshot.delay.ms',
     'streaming.delay.ms',
     'snapshot.max.threads',
@@ -49,7 +49,7 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'custom.sanitize.pattern',
     'statistics.metrics.enabled',
   ]),
-  noEffect('It depends on an unsupported setting.', [
+  noEffect('Applies only together with an unsupported setting.', [
     'snapshot.mode.custom.name',
     'snapshot.query.mode.custom.name',
     'snapshot.locking.mode.custom.name',
@@ -65,7 +65,7 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'signal.poll.interval.ms',
     'incremental.snapshot.allow.schema.changes',
   ]),
-  refused('Insert signals into the table of signal.data.collection.', ['signal.enabled.channels'], ['source']),
+  refused('Insert signals into the table named by signal.data.collection.', ['signal.enabled.channels'], ['source']),
   refused('Incremental snapshots write watermarks into the signal table.', ['read.only'], ['false']),
   noEffect('Debezium 2.0 replaced it with topic.prefix.', ['database.server.name']),
   refused(
@@ -73,20 +73,20 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     ['database', 'schema', 'table', 'column'].flatMap((kind) => [`${kind}.whitelist`, `${kind}.blacklist`]),
   ),
   refused('Use field.name.adjustment.mode=avro.', ['sanitize.field.names'], ['false']),
-  refused('It needs Java classes. Use a transformation.', ['converters', 'post.processors']),
+  refused('This setting requires Java classes. Use a transformation.', ['converters', 'post.processors']),
   refused(
-    'It requires a Java class. Use snapshot.select.statement.overrides.',
+    'This setting requires a Java class. Use snapshot.select.statement.overrides.',
     ['snapshot.query.mode'],
     ['select_all'],
   ),
-  refused('The records have no headers about the connector.', ['extended.headers.enabled'], ['false']),
-  refused('The connector does not read the tables of the system.', ['table.ignore.builtin'], ['true']),
+  refused('Records do not include connector context headers.', ['extended.headers.enabled'], ['false']),
+  refused('The connector does not read system tables.', ['table.ignore.builtin'], ['true']),
   refused('Limit the tables with table.include.list.', ['guardrail.collections.max'], ['0']),
   refused('The connector sends no lineage events.', ['openlineage.integration.enabled'], ['false']),
-  refused('The log of the worker shows the progress of snapshots.', ['notification.enabled.channels'], ['log']),
-  refused('The field source of each record names its transaction.', ['provide.transaction.metadata'], ['false']),
+  refused('The worker logs snapshot progress.', ['notification.enabled.channels'], ['log']),
+  refused('Each record identifies its transaction in the source field.', ['provide.transaction.metadata'], ['false']),
   refused(
-    'It requires a Java class.',
+    'This setting requires a Java class.',
     ['transaction.metadata.factory'],
     ['io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory'],
   ),

@@ -30,21 +30,21 @@ export interface HttpSinkConfig {
 const MAX_CONCURRENCY = 500
 
 export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
-  'http.url': string('The address that gets the records with POST.', {
+  'http.url': string('The URL to POST records to.', {
     check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
   }),
-  'http.format': string("What a request has: only values, Lambda's Kafka event, or CloudEvents.", {
+  'http.format': string("The request format: plain values, Lambda's Kafka event, or CloudEvents.", {
     default: 'value',
     oneOf: ['value', 'lambda', 'cloudevents-binary', 'cloudevents-structured'],
   }),
   'http.headers.content.type': string('The content type of the values.', { default: 'application/json' }),
-  'http.headers.authorization': password('The header `authorization`.', { default: null }),
-  'http.headers.additional': list('More headers, each as `NAME:VALUE`.', {
+  'http.headers.authorization': password('The value of the `authorization` header.', { default: null }),
+  'http.headers.additional': list('Additional headers, each as `NAME:VALUE`.', {
     default: [],
     check: (all: readonly string[]) => (all.every((one) => /^[\w-]+:/.test(one)) ? null : 'Write NAME:VALUE'),
   }),
   'http.webhook.secret': password(
-    'Signs each request as Standard Webhooks does. To change the secret, give both for a while, with a space between them.',
+    'The secret for Standard Webhooks signatures. To rotate it, temporarily specify the old and new secrets, separated by a space.',
     {
       default: null,
       check: (text: string) =>
@@ -62,7 +62,7 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
     },
   ),
   'http.record.errors': list(
-    'The statuses, and optionally `timeout`, that indicate a bad record. `errors.tolerance` applies only to them.',
+    'The HTTP status codes, and optionally `timeout`, that indicate a bad record. `errors.tolerance` applies only to them.',
     {
       default: ['400', '413', '422', '500'],
       check: (all: readonly string[]) =>
@@ -71,27 +71,30 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
           : 'Write statuses from 400 to 599 other than 429, or timeout',
     },
   ),
-  'cloudevents.type': string('The type of a CloudEvent, unless the record has the header `ce_type`.', {
+  'cloudevents.type': string('The CloudEvent type for records without a `ce_type` header.', {
     default: 'kafka.record',
     check: (type: string) => (type === '' ? 'Must not be empty' : null),
   }),
   'aws.lambda.region': string('Signs each request for AWS Lambda in this region.', { default: null }),
-  'aws.access.key.id': string('The access key. Default: the environment variables, profiles and roles of AWS.', {
-    default: null,
-  }),
-  'aws.secret.access.key': password('The secret that belongs to the access key.', { default: null }),
-  'decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
+  'aws.access.key.id': string(
+    'The access key id. Default: credentials from AWS environment variables, profiles or roles.',
+    {
+      default: null,
+    },
+  ),
+  'aws.secret.access.key': password('The secret access key.', { default: null }),
+  'decimal.format': string('Whether to encode decimals as bytes (BASE64) or as numbers (NUMERIC).', {
     default: 'BASE64',
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
   }),
-  'batching.enabled': boolean('Whether one request has many records.', { default: false }),
+  'batching.enabled': boolean('Whether to send multiple records per request.', { default: false }),
   'batch.max.size': int('The maximum number of records in a request.', {
     default: 500,
     check: atLeast(1),
   }),
-  'batch.prefix': string('The string before the records, in the format `value`.', { default: '' }),
-  'batch.separator': string('The separator between two records, in the format `value`.', { default: '\n' }),
-  'batch.suffix': string('The string after the records, in the format `value`.', { default: '\n' }),
+  'batch.prefix': string('The text that precedes a batch in the `value` format.', { default: '' }),
+  'batch.separator': string('The separator between records in the `value` format.', { default: '\n' }),
+  'batch.suffix': string('The text that follows a batch in the `value` format.', { default: '\n' }),
   'max.retries': int(
     'The number of retries if a request fails. Requests to an unavailable server are retried without limit.',
     { default: 1 },

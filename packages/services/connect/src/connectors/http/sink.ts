@@ -15,13 +15,13 @@ export const httpSink: Connector = sinkConnector({
   // The default converter infers types, and would turn the version "1.0" into "1".
   defaults: { 'header.converter': 'org.apache.kafka.connect.converters.ByteArrayConverter' },
   otherSettings: [
-    noEffect('`retry.backoff.ms` is the pause before each new attempt.', ['kafka.retry.backoff.ms']),
-    noEffect('They configure features that are unsupported.', [
+    noEffect('`retry.backoff.ms` controls the delay between retries.', ['kafka.retry.backoff.ms']),
+    noEffect('These settings configure unsupported features.', [
       'oauth2.*',
       'http.proxy.port',
       'http.ssl.truststore.password',
     ]),
-    refused('Put a token into http.headers.authorization.', ['http.authorization.type'], ['none', 'static']),
+    refused('Specify a token in http.headers.authorization.', ['http.authorization.type'], ['none', 'static']),
     refused('The worker connects directly.', ['http.proxy.host']),
     refused(
       'Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.',

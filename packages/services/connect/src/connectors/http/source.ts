@@ -12,20 +12,20 @@ import { withReconnect } from '../reconnect.ts'
 const OFFSET = '${offset}'
 
 const config = {
-  'http.url': string(`The address that returns JSON. ${OFFSET} in it becomes the offset of the last item.`, {
+  'http.url': string(`The URL to poll for JSON. ${OFFSET} is replaced with the offset of the last item.`, {
     check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a URL'),
   }),
-  'http.headers.authorization': password('The header `authorization`.', { default: null }),
+  'http.headers.authorization': password('The value of the `authorization` header.', { default: null }),
   'http.timeout': int('The request timeout, in seconds.', { default: 30 }),
-  topic: string('The topic for the items.'),
+  topic: string('The topic to write items to.'),
   'items.field': string(
-    'The field of the response that has the list of items, such as `data.orders`. Default: the whole response.',
+    'The response field that contains the list of items, such as `data.orders`. Default: the whole response.',
     { default: '' },
   ),
-  'key.field': string('The field of an item that becomes the key.', { default: '' }),
-  'offset.field': string(`The field of an item for ${OFFSET}, such as its id.`, { default: '' }),
-  'offset.initial': string(`The text for ${OFFSET} in the first request.`, { default: '0' }),
-  'poll.interval.ms': long('The pause after a response that has not moved the offset.', { default: 10_000 }),
+  'key.field': string('The item field to use as the record key.', { default: '' }),
+  'offset.field': string(`The item field that supplies ${OFFSET}, such as an id.`, { default: '' }),
+  'offset.initial': string(`The value of ${OFFSET} in the first request.`, { default: '0' }),
+  'poll.interval.ms': long('The delay after a response that does not advance the offset.', { default: 10_000 }),
 }
 
 type Settings = Config<typeof config>

@@ -107,10 +107,10 @@ export interface ConnectionConfig {
 
 export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'connection.url': string(
-    'The database: `jdbc:postgresql://HOST:PORT/DATABASE`, `jdbc:mysql://…`, `jdbc:mariadb://…` or `jdbc:sqlite:FILE`.',
+    'The JDBC URL: `jdbc:postgresql://HOST:PORT/DATABASE`, `jdbc:mysql://…`, `jdbc:mariadb://…` or `jdbc:sqlite:FILE`.',
   ),
   'connection.user': string('The user name.', { default: null }),
-  'connection.password': password('The password of the user.', { default: null }),
+  'connection.password': password("The user's password.", { default: null }),
   'max.retries': int('The number of retries if the database cannot be reached. -1: no limit.', { default: -1 }),
   'retry.backoff.ms': int('The backoff before a retry.', { default: 3000 }),
 }

@@ -1,34 +1,38 @@
 /** The settings of Confluent's, Aiven's and Debezium's JDBC connectors that Ottla does not define. */
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
-const RETRIES = 'max.retries and retry.backoff.ms say how the connector tries again.'
+const RETRIES = 'max.retries and retry.backoff.ms control retries.'
 const DIALECTS = ['Generic', 'PostgreSql', 'MySql', 'Sqlite'].map((name) => `${name}DatabaseDialect`)
 
 const COMMON: readonly OtherSettings[] = [
   noEffect(RETRIES, ['connection.attempts', 'connection.backoff.ms']),
-  refused('The URL chooses the database: PostgreSQL, MySQL, MariaDB or SQLite.', ['dialect.name'], DIALECTS),
-  refused('Dates before 1582 are in the Gregorian calendar too.', ['date.calendar.system'], ['PROLEPTIC_GREGORIAN']),
+  refused('The URL determines the dialect: PostgreSQL, MySQL, MariaDB or SQLite.', ['dialect.name'], DIALECTS),
   refused(
-    'It requires a Java class. Use connection.password with a config provider.',
+    'Dates always use the Gregorian calendar, even before 1582.',
+    ['date.calendar.system'],
+    ['PROLEPTIC_GREGORIAN'],
+  ),
+  refused(
+    'This setting requires a Java class. Use connection.password with a config provider.',
     ['jdbc.credentials.provider.*'],
     ['io.confluent.connect.jdbc.util.DefaultJdbcCredentialsProvider'],
   ),
-  refused('Write the settings of the driver into connection.url.', ['connection.*']),
+  refused('Specify driver properties in connection.url.', ['connection.*']),
 ]
 
 export const otherSourceSettings: readonly OtherSettings[] = [
   ...COMMON,
   noEffect(RETRIES, ['query.retry.attempts']),
-  noEffect('The task finds its tables itself, and reads rows when the worker can send them.', [
+  noEffect('The task discovers its own tables, and reads rows when the worker can send them.', [
     'table.monitoring.startup.polling.limit.ms',
     'max.buffer.size',
     'poll.linger.ms',
     'tables.fetched',
   ]),
-  noEffect('The connector takes names as the database has them. A name in a setting may have another case.', [
-    'quote.sql.identifiers',
-    'sql.quote.identifiers',
-  ]),
+  noEffect(
+    'The connector uses identifiers as the database spells them, even if a setting uses different letter case.',
+    ['quote.sql.identifiers', 'sql.quote.identifiers'],
+  ),
   refused(
     'Each query sees the rows that were committed when it began.',
     ['transaction.isolation.mode'],
@@ -38,13 +42,13 @@ export const otherSourceSettings: readonly OtherSettings[] = [
 
 export const otherSinkSettings: readonly OtherSettings[] = [
   ...COMMON,
-  noEffect('The sink writes to the table, partitioned table or view that has the name.', ['table.types']),
-  noEffect('It is for SQL Server.', ['mssql.use.merge.holdlock']),
-  refused('Errors have the message of the database, which may contain values.', ['trim.sensitive.log'], ['false']),
+  noEffect('The sink writes to the table, partitioned table or view with the configured name.', ['table.types']),
+  noEffect('Applies only to SQL Server.', ['mssql.use.merge.holdlock']),
+  refused("Errors include the database's message, which may contain values.", ['trim.sensitive.log'], ['false']),
 ]
 
 export const otherDebeziumSinkSettings: readonly OtherSettings[] = [
-  noEffect('Each task has one connection, and opens it again after a failure.', [
+  noEffect('Each task uses one connection, and reconnects after a failure.', [
     'connection.provider',
     'connection.pool.*',
     'connection.restart.on.errors',
@@ -58,17 +62,21 @@ export const otherDebeziumSinkSettings: readonly OtherSettings[] = [
     'keyed.message.batch.mode',
     'dialect.postgres.unnest.insert.enabled',
   ]),
-  noEffect('It is for a database or a type that the sink does not support.', [
+  noEffect('These settings apply to databases or types that the sink does not support.', [
     'dialect.postgres.postgis.schema',
     'dialect.sqlserver.*',
     'dialect.starrocks.*',
     'cloud.events.schema.name.pattern',
   ]),
-  noEffect('It depends on an unsupported setting.', ['openlineage.integration.*']),
-  refused('The connector does not have this feature.', ['enable.sces', 'openlineage.integration.enabled'], ['false']),
+  noEffect('Applies only together with an unsupported setting.', ['openlineage.integration.*']),
+  refused(
+    'The connector does not support this feature.',
+    ['enable.sces', 'openlineage.integration.enabled'],
+    ['false'],
+  ),
   refused('Use collection.name.format.', ['collection.table.format'], ['${table}']),
   refused(
-    'It requires a Java class. Use collection.name.format or a transformation.',
+    'This setting requires a Java class. Use collection.name.format or a transformation.',
     ['collection.naming.*', 'table.naming.*', 'column.naming.*'],
     [
       'io.debezium.sink.naming.DefaultCollectionNamingStrategy',

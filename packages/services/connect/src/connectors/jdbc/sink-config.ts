@@ -47,23 +47,28 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   'auto.create': boolean('Whether to create missing tables.', { default: false }),
   'auto.evolve': boolean('Whether to add missing columns.', { default: false }),
   'delete.enabled': boolean('Whether a tombstone deletes its row.', { default: false }),
-  'table.name.normalize': boolean('Whether all characters but letters and digits become `_` in the name of a table.', {
+  'table.name.normalize': boolean('Whether to replace non-alphanumeric characters in table names with `_`.', {
     default: false,
   }),
-  'topics.to.tables.mapping': list('Other tables for some topics, as `TOPIC:TABLE`.', {
+  'topics.to.tables.mapping': list('Maps topics to table names, as `TOPIC:TABLE` pairs.', {
     default: [],
     check: (all: readonly string[]) => (all.every((one) => /^[^:]+:./.test(one)) ? null : 'Write TOPIC:TABLE'),
   }),
-  'quote.sql.identifiers': mode('never: PostgreSQL takes names in lower case.', ['always', 'never']),
-  'sql.quote.identifiers': boolean("Aiven's name for quote.sql.identifiers.", { default: true }),
-  'replace.null.with.default': boolean('Whether null becomes the default of its field.', { default: true }),
-  'string.output.value.column.name': string('The column for a value that is one string.', { default: null }),
-  'db.timezone': timeZone('The time zone of the columns that have none.'),
-  'date.timezone': mode('db_timezone: a date is taken as midnight UTC, and converted to the day in db.timezone.', [
-    'utc',
-    'db_timezone',
+  'quote.sql.identifiers': mode('When to quote identifiers. With never, PostgreSQL names are folded to lowercase.', [
+    'always',
+    'never',
   ]),
-  'timestamp.fields.list': list('Fields whose numbers or strings are timestamps.', { default: [] }),
+  'sql.quote.identifiers': boolean("Aiven's name for quote.sql.identifiers.", { default: true }),
+  'replace.null.with.default': boolean("Whether to replace null with the field's default value.", { default: true }),
+  'string.output.value.column.name': string('The column that stores record values that are plain strings.', {
+    default: null,
+  }),
+  'db.timezone': timeZone('The time zone to assume for columns without one.'),
+  'date.timezone': mode(
+    'With db_timezone, a date is interpreted as midnight UTC and converted to the corresponding day in db.timezone.',
+    ['utc', 'db_timezone'],
+  ),
+  'timestamp.fields.list': list('The numeric or string fields to treat as timestamps.', { default: [] }),
   'timestamp.precision.mode': mode('The unit of the numbers in timestamp.fields.list.', [
     'microseconds',
     'nanoseconds',

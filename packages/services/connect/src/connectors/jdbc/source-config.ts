@@ -57,41 +57,41 @@ const TABLE_TYPES = ['TABLE', 'PARTITIONED TABLE', 'VIEW', 'MATERIALIZED VIEW', 
 
 export const sourceConfig: ConfigDefOf<SourceConfig> = {
   ...connectionConfig,
-  mode: string('How new rows are found. `bulk` sends the whole table each time.', {
+  mode: string('How to detect new rows. `bulk` reads the entire table on every poll.', {
     oneOf: ['bulk', 'incrementing', 'timestamp', 'timestamp+incrementing'],
   }),
   'table.whitelist': list('The tables or views to read. Default: all tables.', { default: [] }),
   'table.blacklist': list('The tables to exclude.', { default: [] }),
   'table.include.list': patterns('tables to read, such as `public.orders`'),
-  'table.exclude.list': patterns('tables to leave out'),
-  'table.types': list(`Without table.whitelist: the kinds of tables to read, of ${TABLE_TYPES.join(', ')}.`, {
+  'table.exclude.list': patterns('tables to exclude'),
+  'table.types': list(`The table types to read if table.whitelist is unset. Any of ${TABLE_TYPES.join(', ')}.`, {
     default: ['TABLE'],
     check: (all: readonly string[]) =>
       all.every((one) => TABLE_TYPES.includes(one.toUpperCase())) ? null : `Use only ${TABLE_TYPES.join(', ')}`,
   }),
   'table.poll.interval.ms': long('How often the connector looks for new and dropped tables.', { default: 60_000 }),
   tables: list('The tables assigned to a task. Set by Apache Kafka workers.', { default: [], importance: 'LOW' }),
-  'schema.pattern': string('The schemas with the tables, as a pattern for LIKE.', { default: '' }),
-  'catalog.pattern': string('The databases with the tables, as a pattern for LIKE.', { default: '' }),
-  query: string('A SELECT to read instead of tables.', { default: '' }),
-  'query.masked': password('The same as query, but responses hide it.', { default: '' }),
-  'query.suffix': string('The end of each SELECT, such as `LIMIT 1000`.', { default: '' }),
+  'schema.pattern': string('A LIKE pattern for the schemas to search for tables.', { default: '' }),
+  'catalog.pattern': string('A LIKE pattern for the databases to search for tables.', { default: '' }),
+  query: string('A SELECT statement to run instead of reading tables.', { default: '' }),
+  'query.masked': password('Like query, but hidden in API responses.', { default: '' }),
+  'query.suffix': string('A clause to append to each SELECT, such as `LIMIT 1000`.', { default: '' }),
   'topic.prefix': string(
-    'The name of the topic is this text and the name of the table. For a query, it is only this text.',
+    'The prefix added to a table name to form the topic name. With a query, this is the full topic name.',
     { default: '', importance: 'HIGH' },
   ),
   'incrementing.column.name': string('A strictly increasing column. Default: the auto-increment column.', {
     default: '',
   }),
-  'incrementing.column.mapping': mappings('This column for each table, as `PATTERN:COLUMN`.'),
-  'incrementing.initial': exactLong('Without an offset, the connector begins after this value.', { default: -1n }),
+  'incrementing.column.mapping': mappings('The incrementing column for each table, as `PATTERN:COLUMN`.'),
+  'incrementing.initial': exactLong('The value after which to start reading if no offset is stored.', { default: -1n }),
   'timestamp.column.name': list(
-    'The column with the time of the last change. Of several, the first that is not null.',
+    'The column that stores the last modification time. If several are listed, the first non-null value is used.',
     { default: [] },
   ),
-  'timestamp.columns.mapping': mappings('These columns for each table, as `PATTERN:[COLUMN|COLUMN]`.'),
+  'timestamp.columns.mapping': mappings('The timestamp columns for each table, as `PATTERN:[COLUMN|COLUMN]`.'),
   'timestamp.initial': long(
-    'Without an offset, the connector begins after this time, in epoch milliseconds. -1: now.',
+    'The time after which to start reading if no offset is stored, in epoch milliseconds. -1: now.',
     {
       default: null,
     },
@@ -101,22 +101,25 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     'How long to wait before reading a row, because a transaction that commits later may have an earlier timestamp.',
     { default: 0 },
   ),
-  'timestamp.granularity': mode('The type of timestamps in records. connect_logical has only ms.', [
-    'connect_logical',
-    'micros_long',
-    'micros_string',
-    'micros_iso_datetime_string',
-    'nanos_long',
-    'nanos_string',
-    'nanos_iso_datetime_string',
-  ]),
+  'timestamp.granularity': mode(
+    'How to represent timestamps in records. connect_logical is limited to millisecond precision.',
+    [
+      'connect_logical',
+      'micros_long',
+      'micros_string',
+      'micros_iso_datetime_string',
+      'nanos_long',
+      'nanos_string',
+      'nanos_iso_datetime_string',
+    ],
+  ),
   'validate.non.null': boolean(
-    'Whether the task fails if the columns that show new rows allow NULL. Otherwise it warns. Rows with NULL are never sent.',
+    'Whether to fail, rather than warn, if the incrementing or timestamp columns are nullable. Rows with NULL in those columns are never sent.',
     { default: false },
   ),
   'db.timezone': timeZone('The time zone of timestamps that are stored without one.'),
   'numeric.mapping': mode(
-    "PostgreSQL's NUMERIC as a decimal, or as an integer if it fits. best_fit also uses double up to 18 digits, and best_fit_eager_double for all fractions.",
+    "How to represent PostgreSQL's NUMERIC: as a decimal, or as an integer if it fits. best_fit also uses double up to 18 digits, and best_fit_eager_double for all fractions.",
     ['none', 'precision_only', 'best_fit', 'best_fit_eager_double'],
   ),
   'numeric.precision.mapping': boolean('The legacy name of numeric.mapping=precision_only.', { default: false }),

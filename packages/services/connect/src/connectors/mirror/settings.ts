@@ -19,14 +19,14 @@ export const AS_BYTES: Pick<SourceRecord, 'partition' | 'keySchema' | 'valueSche
 const patterns = (doc: string, defaultValue: string): ConfigKey<readonly string[]> =>
   list(doc, { default: defaultValue.split(' '), check: validatePatterns })
 const replicas = (what: string, defaultValue: number): ConfigKey<number> =>
-  int(`The replication factor of ${what}. -1: the default of the cluster.`, { default: defaultValue })
+  int(`The replication factor of ${what}. -1: the cluster default.`, { default: defaultValue })
 
 type Periodic<N extends string> = Record<`${N}.enabled`, boolean> & Record<`${N}.interval.seconds`, number>
 
 function periodic<N extends string>(name: N, what: string, seconds: number, isOn = true): ConfigDefOf<Periodic<N>> {
   return {
-    [`${name}.enabled`]: boolean(`Whether it ${what}.`, { default: isOn }),
-    [`${name}.interval.seconds`]: long('The interval of that job.', { default: seconds }),
+    [`${name}.enabled`]: boolean(`Whether the connector ${what}.`, { default: isOn }),
+    [`${name}.interval.seconds`]: long(`How often the connector ${what}.`, { default: seconds }),
   } as unknown as ConfigDefOf<Periodic<N>>
 }
 
@@ -48,20 +48,23 @@ export interface FlowConfig {
 }
 
 const flowConfig: ConfigDefOf<FlowConfig> = {
-  enabled: boolean('false: nothing is copied, but heartbeats are still written.', { default: true }),
-  'source.cluster.alias': string('The name of the cluster that is read.'),
-  'target.cluster.alias': string('The name of the cluster that is written.', { default: 'target' }),
+  enabled: boolean('If false, nothing is replicated, but heartbeats are still emitted.', { default: true }),
+  'source.cluster.alias': string('The alias of the source cluster.'),
+  'target.cluster.alias': string('The alias of the target cluster.', { default: 'target' }),
   'admin.timeout.ms': long('The timeout for admin requests.', { default: 60_000 }),
-  'replication.policy.class': className('The default puts the alias of the source before the names of topics.', {
-    default: `${PACKAGE}DefaultReplicationPolicy`,
-    oneOf: [`${PACKAGE}DefaultReplicationPolicy`, `${PACKAGE}IdentityReplicationPolicy`],
-  }),
+  'replication.policy.class': className(
+    'How to name replicated topics. The default policy adds the source alias as a prefix.',
+    {
+      default: `${PACKAGE}DefaultReplicationPolicy`,
+      oneOf: [`${PACKAGE}DefaultReplicationPolicy`, `${PACKAGE}IdentityReplicationPolicy`],
+    },
+  ),
   'replication.policy.separator': string('The separator between the alias and the topic name.', {
     default: '.',
     check: (text: string) => (text === '' ? 'String may not be empty' : null),
   }),
   'replication.policy.internal.topic.separator.enabled': boolean(
-    'Whether the topics of checkpoints and offset syncs have that separator, too.',
+    'Whether the names of the checkpoint and offset sync topics also use the custom separator.',
     { default: true },
   ),
 }
@@ -76,7 +79,7 @@ const topicsConfig: ConfigDefOf<TopicsConfig> = {
   ...flowConfig,
   topics: patterns('Patterns for the topics to copy.', '.*'),
   'topics.exclude': patterns('Patterns for topics to exclude.', 'mm2.*\\.internal .*\\.replica __.*'),
-  'offset-syncs.topic.location': string('The cluster with the topic of the offset syncs.', {
+  'offset-syncs.topic.location': string('The cluster that stores the offset sync topic.', {
     default: 'source',
     oneOf: ['source', 'target'],
   }),
@@ -101,8 +104,8 @@ export const copyConfig: ConfigDefOf<CopyConfig> = {
   ...topicsConfig,
   'replication.factor': replicas('new topics in the target', 2),
   ...periodic('refresh.topics', 'looks for new topics and partitions', 600),
-  ...periodic('sync.topic.configs', 'copies changes of topic configs', 600),
-  ...periodic('sync.topic.acls', 'copies the ACLs of the topics, but no permission to write', 600),
+  ...periodic('sync.topic.configs', 'syncs topic configs', 600),
+  ...periodic('sync.topic.acls', 'syncs topic ACLs, except for write permissions', 600),
   'config.properties.exclude': patterns(
     'Patterns for topic configs that are not copied.',
     'follower.replication.throttled.replicas leader.replication.throttled.replicas message.timestamp.difference.max.ms log.message.timestamp.before.max.ms log.message.timestamp.after.max.ms message.timestamp.type unclean.leader.election.enable min.insync.replicas',
@@ -111,16 +114,16 @@ export const copyConfig: ConfigDefOf<CopyConfig> = {
     default: 'target',
     oneOf: ['source', 'target'],
   }),
-  'heartbeats.replication.enabled': boolean('Whether heartbeats are copied even if `topics` does not have them.', {
+  'heartbeats.replication.enabled': boolean('Whether heartbeats are copied even if `topics` does not match them.', {
     default: true,
   }),
-  'emit.offset-syncs.enabled': boolean('Whether it writes offset syncs. Checkpoints need them.', { default: true }),
-  'offset-syncs.topic.replication.factor': replicas('their topic', 3),
+  'emit.offset-syncs.enabled': boolean('Whether to emit offset syncs, which checkpoints require.', { default: true }),
+  'offset-syncs.topic.replication.factor': replicas('the offset sync topic', 3),
   'offset.lag.max': long('An offset sync is written after this many records, or else within a second.', {
     default: 100,
   }),
   'ottla.lost.records.topic': string(
-    'A topic in the target. It gets a JSON record for each range that the source deleted before it was copied.',
+    'A topic in the target cluster that receives a JSON record for each range that the source deleted before it was copied.',
     { default: null },
   ),
 }
@@ -147,7 +150,7 @@ export const checkpointConfig: ConfigDefOf<CheckpointConfig> = {
     60,
     false,
   ),
-  'checkpoints.topic.replication.factor': replicas('the topic of the checkpoints', 3),
+  'checkpoints.topic.replication.factor': replicas('the checkpoint topic', 3),
 }
 
 export interface HeartbeatConfig extends FlowConfig, Periodic<'emit.heartbeats'> {
@@ -157,7 +160,7 @@ export interface HeartbeatConfig extends FlowConfig, Periodic<'emit.heartbeats'>
 export const heartbeatConfig: ConfigDefOf<HeartbeatConfig> = {
   ...flowConfig,
   ...periodic('emit.heartbeats', 'writes heartbeats', 1),
-  'heartbeats.topic.replication.factor': replicas('their topic', 3),
+  'heartbeats.topic.replication.factor': replicas('the heartbeat topic', 3),
 }
 
 const CONNECTION = [
@@ -180,12 +183,12 @@ const clientSettings = ROLES.flatMap((role): OtherSettings[] => {
   const tuned = Object.keys(CLIENT_CONFIGS[role])
   const others = clients[role].otherSettings!.filter(({ names }) => !CONNECTION.includes(names[0]!))
   return [
-    implemented(`Settings of the connector's own ${role}, as for the clients of a task.`, [
+    implemented(`Settings for the connector's own ${role} client. They work like the task client settings.`, [
       ...inAll([...CONNECTION, ...tuned.filter((name) => !GROUP_SETTINGS.test(name))]),
     ]),
     ...others.filter(({ use }) => use === 'refused').map((one) => ({ ...one, names: inAll(one.names) })),
     noEffect(
-      'The client chooses these itself.',
+      'The client manages these settings automatically.',
       inAll([
         ...others.flatMap(({ use, names }) => (use === 'refused' ? [] : names)),
         ...tuned.filter((name) => GROUP_SETTINGS.test(name)),
@@ -200,20 +203,20 @@ const onlyDefault = (name: string, defaultValue: string): OtherSettings =>
 /** The three connectors accept the settings of each other, because one file configures all of them. */
 export const otherMirrorSettings: readonly OtherSettings[] = [
   implemented(
-    'The connections. OAuth and MSK IAM need [permission](managed-kafka.md#mirrors-and-connectors). Without its brokers, the target is the cluster of the worker.',
+    "Cluster connection settings. OAuth and MSK IAM need [permission](managed-kafka.md#mirrors-and-connectors). If no target brokers are set, the target is the worker's cluster.",
     ['source', 'target'].flatMap((side) => CONNECTION.map((name) => `${side}.cluster.${name}`)),
   ),
   ...clientSettings,
-  implemented('The connector sets them for each task.', [
+  implemented('Set by the connector for each task.', [
     'task.assigned.partitions',
     'task.assigned.groups',
     'task.index',
   ]),
   noEffect(
-    'Each of them is for one or two of the three connectors.',
+    'Each setting applies to only one or two of the three mirror connectors.',
     Object.keys({ ...copyConfig, ...checkpointConfig, ...heartbeatConfig }).filter((name) => !(name in flowConfig)),
   ),
-  noEffect('The original does not use them either.', [
+  noEffect("Apache Kafka's connectors also ignore these settings.", [
     'source.cluster.*',
     'target.cluster.*',
     'security.protocol',
@@ -222,14 +225,14 @@ export const otherMirrorSettings: readonly OtherSettings[] = [
     'config.providers',
     'config.providers.*',
   ]),
-  noEffect('A task gets records as soon as they arrive.', ['consumer.poll.timeout.ms']),
-  noEffect('Configs are always changed one by one.', ['use.incremental.alter.configs']),
-  noEffect('The connectors have no metrics. `ottla mirror-maker --status` shows the lag.', [
+  noEffect('A task receives records as soon as they arrive.', ['consumer.poll.timeout.ms']),
+  noEffect('Configs are always altered incrementally.', ['use.incremental.alter.configs']),
+  noEffect('The connectors export no metrics. `ottla mirror-maker --status` shows the lag.', [
     'metric.reporters',
     'metric.names.formats',
     'add.source.alias.to.metrics',
   ]),
-  refused('Write `exclude` instead of `blacklist`.', [
+  refused('Use `exclude` instead of `blacklist`.', [
     'topics.blacklist',
     'groups.blacklist',
     'config.properties.blacklist',

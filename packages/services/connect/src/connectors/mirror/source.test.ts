@@ -49,7 +49,7 @@ it('runs on any worker, with transformations, and follows topics, partitions and
     'transforms.drop.headers': 'secret',
   }
   const refused = await ask('PUT', '/connectors/m/config', { ...config, 'topics.blacklist': 'x' })
-  expect(JSON.stringify(refused)).toContain('Write `exclude`')
+  expect(JSON.stringify(refused)).toContain('Use `exclude`')
   expect((await ask('PUT', '/connectors/m/config', config))[0]).toBe(201)
   const own = async (): Promise<string[]> => {
     const [described] = await kafka.admin().configs.describe({ type: 'topic', name: 'A.orders' })

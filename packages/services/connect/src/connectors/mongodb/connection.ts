@@ -11,10 +11,13 @@ export type Driver = typeof mongodb
 const SERVER_SELECTION_TIMEOUT_MS = 5000
 const ADDRESS = /^(mongodb(?:\+srv)?:\/\/)(?:.*@)?([^/?@]+)(?:\/([^?]*))?/
 
-export const uriKey: ConfigKey<string> = password('The address of the servers, maybe with a name and a password.', {
-  default: 'mongodb://localhost:27017',
-  check: (uri: string) => (ADDRESS.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
-})
+export const uriKey: ConfigKey<string> = password(
+  'The MongoDB connection string, optionally with a user name and password.',
+  {
+    default: 'mongodb://localhost:27017',
+    check: (uri: string) => (ADDRESS.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
+  },
+)
 
 /** `servers` contains no credentials. */
 export function parseUri(uri: string): { readonly servers: string; readonly database: string } {

@@ -5,22 +5,22 @@ import type { Props } from '../../config/read.ts'
 const SINK = 'com.mongodb.kafka.connect.sink'
 
 const SHARED: readonly OtherSettings[] = [
-  implemented('It must be the same as `errors.tolerance`.', ['mongo.errors.tolerance']),
-  noEffect('`errors.log.enable` decides this.', ['mongo.errors.log.enable']),
-  noEffect('It only names the connector in the log of the server.', ['provider']),
-  refused('The connector does not ask for a version of the API.', ['server.api.*'], ['false']),
-  refused('Put tlsCAFile and tlsCertificateKeyFile into connection.uri.', ['connection.ssl.*']),
-  refused('Put the credentials into connection.uri.', ['mongo.custom.auth.mechanism.*', 'mongodbaws.*'], ['false']),
+  implemented('The value must match `errors.tolerance`.', ['mongo.errors.tolerance']),
+  noEffect('Use `errors.log.enable` instead.', ['mongo.errors.log.enable']),
+  noEffect("Only identifies the connector in the server's log.", ['provider']),
+  refused('The connector does not request a specific API version.', ['server.api.*'], ['false']),
+  refused('Specify tlsCAFile and tlsCertificateKeyFile in connection.uri.', ['connection.ssl.*']),
+  refused('Specify the credentials in connection.uri.', ['mongo.custom.auth.mechanism.*', 'mongodbaws.*'], ['false']),
 ]
 
 /** These can also be overridden per topic. */
 const REFUSED_BY_SINK: readonly OtherSettings[] = [
   refused(
-    'Put the id into the key.',
+    'Include the document id in the record key.',
     ['delete.writemodel.strategy'],
     [`${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`],
   ),
-  refused('A uuid is a string.', ['document.id.strategy.uuid.format'], ['string']),
+  refused('UUIDs are always stored as strings.', ['document.id.strategy.uuid.format'], ['string']),
   refused(
     'Use transformations such as ReplaceField.',
     [
@@ -48,19 +48,19 @@ export const otherMongoSinkSettings: readonly OtherSettings[] = [
   ...SHARED,
   ...REFUSED_BY_SINK.map((one) => ({ ...one, names: one.names.flatMap((name) => [name, `topic.override.*.${name}`]) })),
   implemented('`topic.override.TOPIC.SETTING` changes a setting for one topic.', ['topic.override.*']),
-  noEffect('The sink writes in order, as fast as it can. `consumer.override.max.poll.records` limits a batch.', [
+  noEffect('The sink writes in order, without rate limiting. `consumer.override.max.poll.records` limits a batch.', [
     'max.batch.size',
     'bulk.write.ordered',
     'rate.limiting.*',
     'max.num.retries',
     'retries.defer.timeout',
   ]),
-  noEffect('They configure features that are unsupported.', ['namespace.mapper.*', 'timeseries.*']),
+  noEffect('These settings configure unsupported features.', ['namespace.mapper.*', 'timeseries.*']),
 ]
 
 export const otherMongoSourceSettings: readonly OtherSettings[] = [
   ...SHARED,
-  noEffect('The source copies one collection after the other, in batches of `poll.max.batch.size`.', [
+  noEffect('The source copies collections sequentially, in batches of `poll.max.batch.size`.', [
     'batch.size',
     'startup.mode.copy.existing.max.threads',
     'startup.mode.copy.existing.queue.size',
@@ -69,20 +69,20 @@ export const otherMongoSourceSettings: readonly OtherSettings[] = [
     'copy.existing.queue.size',
     'copy.existing.allow.disk.use',
   ]),
-  noEffect('The source keeps its offset new without a topic for heartbeats.', [
+  noEffect('The source keeps its offset current without a heartbeat topic.', [
     'heartbeat.interval.ms',
     'heartbeat.topic.name',
   ]),
-  noEffect('They configure features that are unsupported.', [
+  noEffect('These settings configure unsupported features.', [
     'output.schema.*',
     'startup.mode.timestamp.start.at.operation.time',
     'errors.deadletterqueue.topic.name',
     'mongo.errors.deadletterqueue.topic.name',
   ]),
   refused('Compare strings exactly in `pipeline`.', ['collation']),
-  refused('The source sends only the usual events.', ['change.stream.show.expanded.events'], ['false']),
+  refused('The source does not emit expanded events.', ['change.stream.show.expanded.events'], ['false']),
   refused(
-    'Use the transformation RegexRouter.',
+    'Use the RegexRouter transformation.',
     ['topic.mapper'],
     ['com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper'],
   ),

@@ -28,8 +28,8 @@ export const strategyOf = (name: string): string => /(\w+)Strategy$/.exec(name)!
 
 export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
   'connection.uri': uriKey,
-  database: string('The database for the documents.'),
-  collection: string('The collection for the documents. Default: the name of the topic.', { default: '' }),
+  database: string('The database to write to.'),
+  collection: string('The collection to write to. Default: the topic name.', { default: '' }),
   'document.id.strategy': choice('Where the `_id` of a document comes from.', 'processor.id.strategy', [
     'BsonOid',
     'Uuid',
@@ -39,11 +39,14 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     'ProvidedInValue',
     'PartialValue',
   ]),
-  'document.id.strategy.overwrite.existing': boolean('Whether this id also replaces an `_id` that the value has.', {
-    default: false,
-  }),
+  'document.id.strategy.overwrite.existing': boolean(
+    'Whether the id strategy overwrites an existing `_id` in the record value.',
+    {
+      default: false,
+    },
+  ),
   'document.id.strategy.partial.value.projection.type': string(
-    'Whether the list has the fields of the id, or the others.',
+    'Whether the projection list names the fields to include in the id or to exclude from it.',
     {
       default: 'AllowList',
       oneOf: ['AllowList', 'allowlist', 'BlockList', 'blocklist'],
@@ -54,7 +57,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     check: (names: readonly string[]) =>
       /[.*]/.test(names.join()) ? 'Ottla supports only names of fields here, without . and *' : null,
   }),
-  'writemodel.strategy': choice('How a record changes its document.', 'writemodel.strategy', [
+  'writemodel.strategy': choice('How each record is applied to its document.', 'writemodel.strategy', [
     'DefaultWriteModel',
     'ReplaceOneDefault',
     'InsertOneDefault',
@@ -62,13 +65,16 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     'UpdateOneTimestamps',
     'ReplaceOneBusinessKey',
   ]),
-  'delete.on.null.values': boolean('Whether a tombstone deletes the document of its key.', {
+  'delete.on.null.values': boolean('Whether a tombstone deletes the document identified by its key.', {
     default: false,
   }),
-  'change.data.capture.handler': className('Set it if the records are the events of MongoSourceConnector.', {
-    default: '',
-    oneOf: ['', `${SINK}.cdc.mongodb.ChangeStreamHandler`],
-  }),
+  'change.data.capture.handler': className(
+    'The handler to use if the records are change events from MongoSourceConnector.',
+    {
+      default: '',
+      oneOf: ['', `${SINK}.cdc.mongodb.ChangeStreamHandler`],
+    },
+  ),
 }
 
 /** `topic.override.TOPIC.SETTING` changes a setting for one topic. Throws a ConfigError. */

@@ -46,59 +46,77 @@ const json = (doc: string, start: '[' | '{'): ConfigKey<string> =>
   })
 
 const format = (what: string): ConfigKey<string> =>
-  string(`The form of ${what}: a string with JSON, or bytes with BSON.`, { default: 'json', oneOf: ['json', 'bson'] })
+  string(`The format of ${what}: JSON strings or BSON bytes.`, { default: 'json', oneOf: ['json', 'bson'] })
 
 const FORMATTER_CLASSES = FORMATTERS.map((name) => `com.mongodb.kafka.connect.source.json.formatter.${name}`)
 
 export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   'connection.uri': uriKey,
-  database: string('The database to follow. Default: all.', { default: '' }),
-  collection: string('The collection to follow. Default: all.', { default: '' }),
-  pipeline: json('Stages that filter or change the events, such as `[{"$match": {"operationType": "insert"}}]`.', '['),
-  'topic.prefix': string('The first part of the names of topics. The database and the collection follow.', {
+  database: string('The database to watch. Default: all.', { default: '' }),
+  collection: string('The collection to watch. Default: all.', { default: '' }),
+  pipeline: json(
+    'Aggregation stages that filter or modify change events, such as `[{"$match": {"operationType": "insert"}}]`.',
+    '[',
+  ),
+  'topic.prefix': string('The topic name prefix, which precedes the database and collection names.', {
     default: '',
   }),
-  'topic.suffix': string('The last part of the names of topics.', { default: '' }),
-  'topic.separator': string('The separator between these parts.', { default: '.' }),
-  'topic.namespace.map': json('Other names for databases and collections, such as `{"shop.orders": "orders"}`.', '{'),
-  'startup.mode': string('`copy_existing`: the connector first sends the documents that are there.', {
+  'topic.suffix': string('The topic name suffix.', { default: '' }),
+  'topic.separator': string('The separator between the parts of a topic name.', { default: '.' }),
+  'topic.namespace.map': json(
+    'Maps databases and collections to topic names, such as `{"shop.orders": "orders"}`.',
+    '{',
+  ),
+  'startup.mode': string('With `copy_existing`, the connector copies existing documents before streaming changes.', {
     default: 'latest',
     oneOf: ['', 'latest', 'copy_existing'],
   }),
   'copy.existing': boolean('The legacy form of `startup.mode=copy_existing`.', { default: false, importance: 'LOW' }),
-  'startup.mode.copy.existing.pipeline': json('Stages that choose the documents to copy.', '['),
-  'startup.mode.copy.existing.namespace.regex': string('A pattern for the collections to copy, with their database.', {
-    default: '',
-  }),
+  'startup.mode.copy.existing.pipeline': json('Aggregation stages that select the documents to copy.', '['),
+  'startup.mode.copy.existing.namespace.regex': string(
+    'A pattern for the collections to copy, matched against `DATABASE.COLLECTION`.',
+    {
+      default: '',
+    },
+  ),
   'copy.existing.pipeline': json('The legacy name of `startup.mode.copy.existing.pipeline`.', '['),
   'copy.existing.namespace.regex': string('The legacy name of `startup.mode.copy.existing.namespace.regex`.', {
     default: '',
   }),
-  'change.stream.full.document': string('Whether the event of an update has the whole document.', {
+  'change.stream.full.document': string('Whether update events include the full document.', {
     default: '',
     oneOf: ['', 'default', 'updateLookup', 'whenAvailable', 'required'],
   }),
-  'change.stream.full.document.before.change': string('Whether an event has the earlier document.', {
-    default: '',
-    oneOf: ['', 'off', 'whenAvailable', 'required'],
-  }),
-  'change.stream.document.key.as.key': boolean('Whether the key is that of the document, and not that of the event.', {
-    default: true,
-  }),
-  'publish.full.document.only': boolean('Whether the value is the document, and not the whole event.', {
+  'change.stream.full.document.before.change': string(
+    'Whether events include the document as it was before the change.',
+    {
+      default: '',
+      oneOf: ['', 'off', 'whenAvailable', 'required'],
+    },
+  ),
+  'change.stream.document.key.as.key': boolean(
+    'Whether to use the document key as the record key, instead of the event id.',
+    {
+      default: true,
+    },
+  ),
+  'publish.full.document.only': boolean('Whether to publish only the document instead of the entire change event.', {
     default: false,
   }),
-  'publish.full.document.only.tombstone.on.delete': boolean('Whether a deleted document is a tombstone.', {
-    default: false,
-  }),
+  'publish.full.document.only.tombstone.on.delete': boolean(
+    'Whether to publish a tombstone when a document is deleted.',
+    {
+      default: false,
+    },
+  ),
   'output.format.key': format('keys'),
   'output.format.value': format('values'),
-  'output.json.formatter': className('How JSON shows types such as dates and ids.', {
+  'output.json.formatter': className('How JSON represents types such as dates and ids.', {
     default: FORMATTER_CLASSES[0]!,
     oneOf: FORMATTER_CLASSES,
   }),
   'poll.max.batch.size': int('The number of documents to read per batch.', { default: 1000 }),
-  'poll.await.time.ms': long('The time that the server waits for the next change before it responds.', {
+  'poll.await.time.ms': long('How long the server waits for the next change before it responds.', {
     default: 5000,
   }),
   'offset.partition.name': string('The name of the stored offset. With a new name, the connector starts over.', {

@@ -25,9 +25,9 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
     check: (uris: readonly string[]) => (uris.length > 0 && uris.every(isAddress) ? null : 'Must be tcp://HOST:PORT'),
   }),
   'mqtt.username': string('The user name.', { default: '' }),
-  'mqtt.password': password('The password of the user.', { default: '' }),
+  'mqtt.password': password("The user's password.", { default: '' }),
   'mqtt.qos': int(
-    '0: messages may be lost. 1: they may be doubled. 2, only for the sink: neither, as far as the MQTT broker is concerned.',
+    'The MQTT quality of service. 0: messages may be lost. 1: messages may be duplicated. 2 (sink only): exactly once between the connector and the MQTT broker.',
     {
       default: 0,
       oneOf: ['0', '1', '2'],
@@ -42,7 +42,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
 
 export const otherMqttSettings: readonly OtherSettings[] = [
   noEffect('The connector needs no license.', ['confluent.license', 'confluent.topic', 'confluent.topic.*']),
-  noEffect('The connector has its own limit for waiting messages, and reconnects until it succeeds.', [
+  noEffect('The connector applies its own limit to buffered messages, and reconnects until it succeeds.', [
     'records.buffer.queue.*',
     'max.retry.time.ms',
   ]),

@@ -20,8 +20,8 @@ export const mqttSource: Connector = sourceConnector({
   otherSettings: otherMqttSettings,
   config: {
     ...connectionConfig,
-    'mqtt.topics': list('The topics of MQTT to read. They may contain `+` and `#`.'),
-    'kafka.topic': string('The topic for the records.', { default: 'mqtt' }),
+    'mqtt.topics': list('The MQTT topics to subscribe to. The wildcards `+` and `#` are supported.'),
+    'kafka.topic': string('The topic to write records to.', { default: 'mqtt' }),
   },
   validate: (config, { 'exactly.once.support': support }) => ({
     ...(support === 'required' && { 'exactly.once.support': 'MQTT sends a message again after a crash' }),

@@ -24,17 +24,17 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
     check: (uri: string) =>
       uri === '' || (/^rediss?:\/\//.test(uri) && URL.canParse(uri)) ? null : 'Must be redis://HOST:PORT',
   }),
-  'redis.host': string('The server, if there is no `redis.uri`.', { default: 'localhost' }),
-  'redis.port': int('Its port.', { default: 6379 }),
-  'redis.database': int('The number of the database, if `redis.uri` has none.', { default: 0 }),
-  'redis.tls': boolean('Whether the connection has TLS.', { default: false }),
+  'redis.host': string('The server host, if `redis.uri` is unset.', { default: 'localhost' }),
+  'redis.port': int('The server port.', { default: 6379 }),
+  'redis.database': int('The database number, unless `redis.uri` specifies one.', { default: 0 }),
+  'redis.tls': boolean('Whether to connect with TLS.', { default: false }),
   'redis.username': string('The user name.', { default: null }),
-  'redis.password': password('The password of the user.', { default: null }),
+  'redis.password': password("The user's password.", { default: null }),
 }
 
 export const otherRedisSettings: readonly OtherSettings[] = [
-  noEffect('A task has one connection, and waits for its responses.', ['redis.pool', 'redis.timeout']),
-  refused('The connector talks to one server.', ['redis.cluster'], ['false']),
+  noEffect('Each task uses one connection, and waits for its responses.', ['redis.pool', 'redis.timeout']),
+  refused('The connector connects to a single server.', ['redis.cluster'], ['false']),
   refused(
     'Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS, and use a password.',
     ['redis.insecure', 'redis.cacert', 'redis.key.file', 'redis.key.cert', 'redis.key.password'],

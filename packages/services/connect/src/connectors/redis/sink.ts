@@ -46,12 +46,12 @@ const COMMAND_BY_TYPE: Readonly<Record<string, string>> = {
 const config: ConfigDefOf<SinkConfig> = {
   ...connectionConfig,
   'redis.command': string(
-    '`HSET`, `SET`: the key of the record is a part of the key in Redis. `XADD`: the record is added to a stream. The others add the key of the record to a list or set.',
+    'The command to run for each record. `HSET` and `SET` include the record key in the Redis key. `XADD` appends the record to a stream. The other commands add the record key to a list or set.',
     { default: 'XADD', oneOf: COMMANDS },
   ),
   'redis.key': string('The key in Redis. It may contain `${topic}`.', { default: '${topic}' }),
   'redis.type': string('The newer form of `redis.command`.', { default: null, oneOf: Object.keys(COMMAND_BY_TYPE) }),
-  'redis.keyspace': string('The newer name of `redis.key`. If it is empty, the key is that of the record.', {
+  'redis.keyspace': string('The newer name of `redis.key`. If empty, the record key alone is used.', {
     default: null,
   }),
   'redis.key.ttl': long('The time to live of keys, in seconds. A header with this name takes precedence.', {
@@ -66,7 +66,7 @@ export const redisSink: Connector = sinkConnector({
   config,
   otherSettings: [
     ...otherRedisSettings,
-    noEffect('It belongs to `redis.wait.replicas`.', ['redis.wait.timeout']),
+    noEffect('Applies only with `redis.wait.replicas`.', ['redis.wait.timeout']),
     refused('Set min-replicas-to-write in Redis.', ['redis.wait.replicas'], ['0']),
     noEffect('Commands are always sent in transactions.', ['redis.multiexec']),
     refused('Strings are in UTF-8.', ['redis.charset'], ['UTF-8']),

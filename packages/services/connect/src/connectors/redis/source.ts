@@ -23,19 +23,19 @@ export const redisStreamSource: Connector = sourceConnector({
     'redis.stream.consumer.name': string('The consumer in this group. It may contain `${task}`.', {
       default: 'consumer-${task}',
     }),
-    'redis.stream.block': int('The time that the server waits for new entries, in ms.', { default: 100 }),
+    'redis.stream.block': int('How long the server waits for new entries, in ms.', { default: 100 }),
     'redis.stream.count': int('The maximum number of entries to read per batch.', { default: 50 }),
     'redis.stream.delivery': string('When entries are acknowledged: after they are stored, or when they are read.', {
       default: 'at-least-once',
       oneOf: ['at-least-once', 'at-most-once'],
     }),
-    'ottla.stream.value.type': string('The type of the values in `body`. `string` refuses values that are not UTF-8.', {
+    'ottla.stream.value.type': string('The type of the values in `body`. `string` rejects values that are not UTF-8.', {
       default: 'string',
       oneOf: ['string', 'bytes'],
     }),
     topic: string('The topic for the entries. It may contain `${stream}`.', { default: '${stream}' }),
   },
-  otherSettings: [...otherRedisSettings, noEffect('`redis.stream.count` decides this.', ['batch.size'])],
+  otherSettings: [...otherRedisSettings, noEffect('Use `redis.stream.count` instead.', ['batch.size'])],
   async *read(context) {
     const { config, props, name, logger, signal } = context
     const stream = config['redis.stream.name']

@@ -39,53 +39,60 @@ export interface S3Config {
 }
 
 export const s3Config: ConfigDefOf<S3Config> = {
-  's3.bucket.name': string('The bucket for the files.'),
+  's3.bucket.name': string('The bucket to write to.'),
   's3.region': string('The region of the bucket.', { default: 'us-west-2' }),
   'store.url': string('The address of an S3-compatible server, such as `http://localhost:9000`.', {
     default: null,
     check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
   }),
-  's3.path.style.access.enabled': boolean('Whether the name of the bucket is in the path, and not in the host.', {
+  's3.path.style.access.enabled': boolean('Whether to put the bucket name in the URL path instead of the host name.', {
     default: true,
   }),
   'aws.access.key.id': string('The access key. Default: the environment variable AWS_ACCESS_KEY_ID.', {
     default: null,
   }),
-  'aws.secret.access.key': password('The secret that belongs to the access key.', { default: null }),
-  's3.acl.canned': string('Who may read the files, such as `bucket-owner-full-control`.', { default: null }),
-  's3.ssea.name': string('How the server encrypts the files, such as `AES256` or `aws:kms`.', { default: null }),
-  's3.sse.kms.key.id': string('The key for `aws:kms`.', { default: null }),
+  'aws.secret.access.key': password('The secret access key.', { default: null }),
+  's3.acl.canned': string('The canned ACL for uploaded files, such as `bucket-owner-full-control`.', { default: null }),
+  's3.ssea.name': string('The server-side encryption algorithm, such as `AES256` or `aws:kms`.', { default: null }),
+  's3.sse.kms.key.id': string('The KMS key for `aws:kms`.', { default: null }),
   'enable.conditional.writes': boolean(
     'Whether uploads use `If-None-Match`. Without it, a file is protected only if the connector can read it before the upload.',
     { default: true },
   ),
-  'topics.dir': string('The folder for the folders of topics.', { default: 'topics' }),
-  'directory.delim': string('The separator between folders.', { default: '/' }),
+  'topics.dir': string('The top-level directory that contains the topic directories.', { default: 'topics' }),
+  'directory.delim': string('The directory separator.', { default: '/' }),
   'file.delim': string('The separator between topic, partition and offset in the name of a file.', { default: '+' }),
-  'filename.offset.zero.pad.width': int('The smallest number of digits for the offset in the name.', { default: 10 }),
-  'format.class': className('The form of the files: `JsonFormat`, `AvroFormat`, `ParquetFormat` or `ByteArrayFormat`.'),
+  'filename.offset.zero.pad.width': int('The width to which offsets in file names are zero-padded.', { default: 10 }),
+  'format.class': className('The file format: `JsonFormat`, `AvroFormat`, `ParquetFormat` or `ByteArrayFormat`.'),
   's3.compression.type': string('Whether to compress files. Avro and Parquet have settings of their own.', {
     default: 'none',
     oneOf: ['none', 'gzip'],
   }),
-  'avro.codec': string('The compression in Avro files.', { default: 'null', oneOf: ['null', 'deflate'] }),
-  'parquet.codec': string('The compression in Parquet files.', {
+  'avro.codec': string('The compression codec for Avro files.', { default: 'null', oneOf: ['null', 'deflate'] }),
+  'parquet.codec': string('The compression codec for Parquet files.', {
     default: 'snappy',
     oneOf: ['none', 'snappy', 'gzip', 'zstd'],
   }),
   'partitioner.class': className(
-    'The folders below the topic: `DefaultPartitioner`, `FieldPartitioner`, `TimeBasedPartitioner`, `DailyPartitioner` or `HourlyPartitioner`.',
+    'The directory layout within a topic: `DefaultPartitioner`, `FieldPartitioner`, `TimeBasedPartitioner`, `DailyPartitioner` or `HourlyPartitioner`.',
     { default: 'io.confluent.connect.storage.partitioner.DefaultPartitioner' },
   ),
   'partition.field.name': list('The fields for `FieldPartitioner`.', { default: [] }),
-  'path.format': string("The folders for `TimeBasedPartitioner`, such as `'year'=YYYY/'month'=MM`.", { default: null }),
-  'partition.duration.ms': long('The time that one folder covers, for `TimeBasedPartitioner`.', { default: -1 }),
-  timezone: string('The time zone of folders and schedules, such as `Europe/Berlin`.', { default: 'UTC' }),
-  'timestamp.extractor': string('The time of a record: `Wallclock` (now), `Record` or `RecordField`.', {
-    default: 'Wallclock',
+  'path.format': string("The directory pattern for `TimeBasedPartitioner`, such as `'year'=YYYY/'month'=MM`.", {
+    default: null,
   }),
+  'partition.duration.ms': long('The time span of each directory, for `TimeBasedPartitioner`.', { default: -1 }),
+  timezone: string('The time zone for directory names and rotation schedules, such as `Europe/Berlin`.', {
+    default: 'UTC',
+  }),
+  'timestamp.extractor': string(
+    "The source of each record's timestamp: `Wallclock` (now), `Record` or `RecordField`.",
+    {
+      default: 'Wallclock',
+    },
+  ),
   'timestamp.field': string('The field for `RecordField`.', { default: 'timestamp' }),
-  'flush.size': int('The number of records of a partition after which its files are stored.', { check: atLeast(1) }),
+  'flush.size': int('The number of records per partition that triggers an upload.', { check: atLeast(1) }),
   'rotate.interval.ms': long("The maximum time span of a partition's files, by record timestamp.", {
     default: -1,
   }),
@@ -97,19 +104,22 @@ export const s3Config: ConfigDefOf<S3Config> = {
     default: 'fail',
     oneOf: ['fail', 'ignore'],
   }),
-  'format.bytearray.extension': string('The end of the names of files, for `ByteArrayFormat`.', { default: '.bin' }),
+  'format.bytearray.extension': string('The file extension for `ByteArrayFormat`.', { default: '.bin' }),
   'format.bytearray.separator': string(
-    'The string after each value, for `ByteArrayFormat`. It may have `\\n`, `\\r` and `\\t`.',
+    'The string after each value, for `ByteArrayFormat`. It may contain `\\n`, `\\r` and `\\t`.',
     {
       default: '\n',
       check: (text: string) => (/\\[^nrt]/.test(text) ? 'Only \\n, \\r and \\t can follow a backslash' : null),
     },
   ),
-  'json.decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC), for `JsonFormat`.', {
-    default: 'BASE64',
-    oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
-  }),
-  locale: string('The language of names in `path.format`. They can only be English.', {
+  'json.decimal.format': string(
+    'Whether to encode decimals as bytes (BASE64) or as numbers (NUMERIC), for `JsonFormat`.',
+    {
+      default: 'BASE64',
+      oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
+    },
+  ),
+  locale: string('The locale for names in `path.format`. Only English is supported.', {
     default: 'en',
     importance: 'LOW',
   }),

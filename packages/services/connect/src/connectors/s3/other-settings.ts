@@ -2,7 +2,7 @@
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
 export const otherS3Settings: readonly OtherSettings[] = [
-  noEffect('A file is stored in parts of 8 MiB, and again until that succeeds.', [
+  noEffect('Files are uploaded in 8 MiB parts, and uploads are retried until they succeed.', [
     's3.part.size',
     's3.part.retries',
     's3.retry.backoff.ms',
@@ -15,13 +15,13 @@ export const otherS3Settings: readonly OtherSettings[] = [
     'shutdown.timeout.ms',
     'schemas.cache.config',
   ]),
-  noEffect('They only decide where a file ends.', [
+  noEffect('These settings affect only file boundaries.', [
     'rotate.file.on.partition.change',
     'partitioner.max.open.files',
     'max.write.duration.ms',
   ]),
   noEffect('After a crash, the connector writes the same files again.', ['max.files.scan.limit']),
-  noEffect('They configure features that are unsupported, or that the original does not have either.', [
+  noEffect("These settings configure features that are unsupported, or that Confluent's connector also lacks.", [
     'keys.format.class',
     'headers.format.class',
     'tombstone.encoded.partition',
@@ -37,12 +37,12 @@ export const otherS3Settings: readonly OtherSettings[] = [
     ['false'],
   ),
   refused(
-    'Each file has records of one schema, and a new schema begins a new file.',
+    'Each file contains records of a single schema, and a schema change starts a new file.',
     ['schema.compatibility', 's3.schema.partition.affix.type'],
     ['NONE'],
   ),
   refused(
-    'Use aws.access.key.id, or the environment variables, profiles and roles of AWS.',
+    'Use aws.access.key.id, or AWS environment variables, profiles or roles.',
     ['s3.credentials.provider.*'],
     [
       'com.amazonaws.auth.DefaultAWSCredentialsProviderChain',
@@ -57,7 +57,7 @@ export const otherS3Settings: readonly OtherSettings[] = [
     ['false'],
   ),
   refused(
-    'Files of Avro have the names and annotations of the schema.',
+    "Avro files always preserve the schema's names and annotations.",
     ['enhanced.avro.schema.support', 'connect.meta.data'],
     ['true'],
   ),

@@ -21,11 +21,11 @@ import { MAX_TYPES, type Typed, typedOf } from './typed.ts'
 
 const avroConfig = {
   ...registryConfig,
-  'connect.meta.data': boolean('Whether new schemas have annotations such as `connect.name`.', { default: true }),
-  'enhanced.avro.schema.support': boolean('Whether the members of a union have names with their namespace.', {
+  'connect.meta.data': boolean('Whether new schemas include annotations such as `connect.name`.', { default: true }),
+  'enhanced.avro.schema.support': boolean('Whether union members use fully qualified names.', {
     default: false,
   }),
-  'ignore.default.for.nullables': boolean('Whether a null stays null although its field has a default.', {
+  'ignore.default.for.nullables': boolean('Whether to preserve null values in fields that define a default.', {
     default: false,
   }),
 }

@@ -22,13 +22,13 @@ const STRATEGIES = ['TopicNameStrategy', 'RecordNameStrategy', 'TopicRecordNameS
 )
 
 const strategy = (what: string): ConfigKey<string> =>
-  className(`How the subjects of ${what} are named: by the topic, by the name of the schema, or by both.`, {
+  className(`How to name the subjects for ${what}: after the topic, the schema, or both.`, {
     default: STRATEGIES[0]!,
     oneOf: STRATEGIES,
   })
 
 export const registryConfig: ConfigDefOf<RegistryConfig> = {
-  'schema.registry.url': list('The addresses of the schema registry.', {
+  'schema.registry.url': list('The schema registry URLs.', {
     check: (urls: readonly string[]) =>
       urls.length > 0 && urls.every((url) => /^https?:\/\//.test(url) && URL.canParse(url))
         ? null
@@ -44,10 +44,15 @@ export const registryConfig: ConfigDefOf<RegistryConfig> = {
     importance: 'LOW',
   }),
   'auto.register.schemas': boolean('Whether the converter adds new schemas to the registry.', { default: true }),
-  'use.latest.version': boolean('Without `auto.register.schemas`: writes with the latest schema of the subject.', {
-    default: false,
+  'use.latest.version': boolean(
+    "Whether to serialize with the subject's latest schema when `auto.register.schemas` is false.",
+    {
+      default: false,
+    },
+  ),
+  'use.schema.id': int('The id of the schema to serialize with when `auto.register.schemas` is false.', {
+    default: -1,
   }),
-  'use.schema.id': int('Without `auto.register.schemas`: writes with the schema that has this id.', { default: -1 }),
   'dlq.topics': list('The topics to which rules with the action `DLQ` may write.', { default: [] }),
   'key.subject.name.strategy': strategy('keys'),
   'value.subject.name.strategy': strategy('values'),

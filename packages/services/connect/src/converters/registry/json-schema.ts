@@ -16,11 +16,11 @@ import { MAX_TYPES, typedOf } from './typed.ts'
 
 const jsonSchemaConfig = {
   ...registryConfig,
-  'decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
+  'decimal.format': string('Whether to encode decimals as bytes (BASE64) or as numbers (NUMERIC).', {
     default: 'BASE64',
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
   }),
-  'ignore.default.for.nullables': boolean('Whether a null stays null although its field has a default.', {
+  'ignore.default.for.nullables': boolean('Whether to preserve null values in fields that define a default.', {
     default: false,
   }),
 }

@@ -7,11 +7,11 @@ const clientSettings = (...names: readonly string[]): string[] =>
 const IDS = 'io.confluent.kafka.serializers.schema.id'
 
 /** Many configs set this regardless of the converter. */
-export const JSON_ONLY_SETTINGS: OtherSettings = noEffect('Only JsonConverter has this setting.', ['schemas.enable'])
+export const JSON_ONLY_SETTINGS: OtherSettings = noEffect('Applies only to JsonConverter.', ['schemas.enable'])
 
 const SHARED: readonly OtherSettings[] = [
   JSON_ONLY_SETTINGS,
-  noEffect('The converter has its own caches and time limits, and retries until the registry responds.', [
+  noEffect('The converter manages its own caches and timeouts, and retries until the registry responds.', [
     'converter.type',
     'schemas.cache.config',
     'max.schemas.per.subject',
@@ -23,12 +23,12 @@ const SHARED: readonly OtherSettings[] = [
     'schema.registry.url.randomize',
     'use.apache.http.client',
   ]),
-  noEffect('A subject may get one more version with the same meaning.', ['normalize.schemas']),
-  noEffect('The converter checks each record against the schema, and not the two schemas against each other.', [
+  noEffect('At worst, a subject gains an additional, equivalent version.', ['normalize.schemas']),
+  noEffect('The converter validates each record against the schema instead of comparing schemas.', [
     'id.compatibility.strict',
     'latest.compatibility.strict',
   ]),
-  noEffect('They apply only to Java classes.', ['schema.reflection', 'schema.format']),
+  noEffect('These settings apply only to Java classes.', ['schema.reflection', 'schema.format']),
   refused(
     'Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.',
     clientSettings('ssl.*'),
@@ -42,7 +42,7 @@ const SHARED: readonly OtherSettings[] = [
     ['false', 'DISABLED'],
   ),
   refused(
-    'Put the context into schema.registry.url.',
+    'Include the context in schema.registry.url.',
     ['context.name.strategy'],
     ['io.confluent.kafka.serializers.context.NullContextNameStrategy'],
   ),
@@ -51,7 +51,7 @@ const SHARED: readonly OtherSettings[] = [
     ['key.schema.id.*', 'value.schema.id.*'],
     [`${IDS}.PrefixSchemaIdSerializer`, `${IDS}.DualSchemaIdDeserializer`],
   ),
-  refused('A union has a field for each of its types.', ['generalized.sum.type.support'], ['false']),
+  refused('A union is represented with one field per member type.', ['generalized.sum.type.support'], ['false']),
 ]
 
 const SCRUB = refused(
@@ -59,11 +59,15 @@ const SCRUB = refused(
   ['scrub.invalid.names'],
   ['false'],
 )
-const SINGLETONS = refused('A union with one type is this type.', ['flatten.singleton.unions'], ['true'])
+const SINGLETONS = refused(
+  'A single-member union is always flattened to its member type.',
+  ['flatten.singleton.unions'],
+  ['true'],
+)
 
 export const otherAvroSettings: readonly OtherSettings[] = [
   ...SHARED,
-  noEffect('They apply only to Java classes.', [
+  noEffect('These settings apply only to Java classes.', [
     'specific.avro.*',
     'avro.reflection.allow.null',
     'avro.use.logical.type.converters',
@@ -80,7 +84,7 @@ export const otherAvroSettings: readonly OtherSettings[] = [
 
 export const otherJsonSchemaSettings: readonly OtherSettings[] = [
   ...SHARED,
-  noEffect('They apply only to Java classes.', [
+  noEffect('These settings apply only to Java classes.', [
     'json.fail.unknown.properties',
     'json.key.type',
     'json.value.type',
@@ -94,7 +98,7 @@ export const otherJsonSchemaSettings: readonly OtherSettings[] = [
   ]),
   SINGLETONS,
   refused(
-    'Let the broker check the records of the topic.',
+    'Use broker-side validation for the topic.',
     ['json.fail.invalid.schema', 'json.validate.before.domain.rules'],
     ['false'],
   ),
@@ -108,10 +112,10 @@ export const otherJsonSchemaSettings: readonly OtherSettings[] = [
 
 export const otherProtobufSettings: readonly OtherSettings[] = [
   ...SHARED,
-  noEffect('They apply only to Java classes.', ['specific.protobuf.*', 'derive.type']),
-  noEffect('The schemas of the converter import only known types.', ['reference.*', 'skip.known.types']),
+  noEffect('These settings apply only to Java classes.', ['specific.protobuf.*', 'derive.type']),
+  noEffect('Generated schemas import only well-known types.', ['reference.*', 'skip.known.types']),
   SCRUB,
-  refused('Each member of a oneof is a field of its own.', ['flatten.unions'], ['true']),
+  refused('Each member of a oneof becomes a separate field.', ['flatten.unions'], ['true']),
   refused(
     'The converter always behaves as if this were true.',
     ['optional.for.proto2', 'wrapper.for.raw.primitives', 'generate.index.for.unions'],

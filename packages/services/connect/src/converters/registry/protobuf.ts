@@ -15,10 +15,10 @@ import { toMessage, typedProto } from './protobuf-values.ts'
 const protobufConfig = {
   ...registryConfig,
   'optional.for.nullables': boolean(
-    'Whether fields that may be null are `optional`. Otherwise a null becomes 0 or an empty string.',
+    'Whether to mark nullable fields as `optional`. Otherwise, null becomes 0 or an empty string.',
     { default: false },
   ),
-  'wrapper.for.nullables': boolean('Whether such fields have types such as google.protobuf.StringValue.', {
+  'wrapper.for.nullables': boolean('Whether nullable fields use wrapper types such as google.protobuf.StringValue.', {
     default: false,
   }),
 }

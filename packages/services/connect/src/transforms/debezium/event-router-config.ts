@@ -25,17 +25,20 @@ export interface OutboxConfig {
 const choice = (doc: string, ...oneOf: readonly string[]) => string(doc, { default: oneOf[0]!, oneOf })
 
 export const outboxConfig: ConfigDefOf<OutboxConfig> = {
-  'table.field.event.id': string('The column for the header `id`.', { default: 'id' }),
-  'table.field.event.key': string('The column for the key.', { default: 'aggregateid' }),
-  'table.field.event.payload': string('The column for the value.', { default: 'payload' }),
-  'table.field.event.timestamp': string('The column for the timestamp. Default: `ts_ms` of the change.', {
-    default: null,
-  }),
-  'table.field.event.schema.version': string('The column with the version of the schema of an envelope.', {
+  'table.field.event.id': string('The column that supplies the `id` header.', { default: 'id' }),
+  'table.field.event.key': string('The column that supplies the record key.', { default: 'aggregateid' }),
+  'table.field.event.payload': string('The column that supplies the record value.', { default: 'payload' }),
+  'table.field.event.timestamp': string(
+    "The column that supplies the record timestamp. Default: the change event's `ts_ms`.",
+    {
+      default: null,
+    },
+  ),
+  'table.field.event.schema.version': string("The column that supplies the envelope's schema version.", {
     default: null,
   }),
   'table.fields.additional.placement': list(
-    'More columns, each as `COLUMN:PLACE` or `COLUMN:PLACE:NAME`. The places are `header`, `envelope` and `partition`.',
+    'Additional columns to emit, each as `COLUMN:PLACE` or `COLUMN:PLACE:NAME`. PLACE is `header`, `envelope` or `partition`.',
     {
       default: [],
       check: (all: readonly string[]) =>
@@ -44,30 +47,51 @@ export const outboxConfig: ConfigDefOf<OutboxConfig> = {
           : 'Write COLUMN:PLACE or COLUMN:PLACE:NAME, with the place header, envelope or partition',
     },
   ),
-  'table.field.additional.missing': choice('What happens if the table lacks such a column.', 'error', 'ignore'),
+  'table.field.additional.missing': choice(
+    'How to handle an additional column that is missing from the table.',
+    'error',
+    'ignore',
+  ),
   'table.fields.additional.error.on.missing': boolean('The legacy form of `table.field.additional.missing`.', {
     default: true,
     importance: 'LOW',
   }),
   'table.op.invalid.behavior': choice(
-    'An update is skipped with a line in the log, or it is `fatal`.',
+    'How to handle updates to the outbox table. `warn` and `error` log and skip the update, and `fatal` raises an error.',
     'warn',
     'error',
     'fatal',
   ),
-  'table.expand.json.payload': boolean('Whether a payload with JSON becomes a struct.', { default: false }),
-  'table.json.payload.null.behavior': choice('What a null in it becomes.', 'ignore', 'optional_bytes'),
-  'table.json.payload.empty.array.behavior': choice('What an empty array in it becomes.', 'ignore', 'optional_string'),
-  'field.name.adjustment.mode': choice('How its names are made valid for Avro.', 'none', 'avro', 'avro_unicode'),
-  'route.by.field': string('The column that decides the topic.', { default: 'aggregatetype' }),
-  'route.topic.regex': string('A pattern for its value.', { default: '(?<routedByValue>.*)' }),
-  'route.topic.replacement': string('The topic if this pattern matches.', { default: 'outbox.event.${routedByValue}' }),
+  'table.expand.json.payload': boolean('Whether to expand a JSON payload into a struct.', { default: false }),
+  'table.json.payload.null.behavior': choice(
+    'How to represent nulls in an expanded payload.',
+    'ignore',
+    'optional_bytes',
+  ),
+  'table.json.payload.empty.array.behavior': choice(
+    'How to represent empty arrays in an expanded payload.',
+    'ignore',
+    'optional_string',
+  ),
+  'field.name.adjustment.mode': choice(
+    'How to adjust the field names of an expanded payload for Avro.',
+    'none',
+    'avro',
+    'avro_unicode',
+  ),
+  'route.by.field': string('The column that determines the destination topic.', { default: 'aggregatetype' }),
+  'route.topic.regex': string("A regular expression to match against the routing column's value.", {
+    default: '(?<routedByValue>.*)',
+  }),
+  'route.topic.replacement': string('The destination topic if `route.topic.regex` matches.', {
+    default: 'outbox.event.${routedByValue}',
+  }),
   'route.tombstone.on.empty.payload': boolean('Whether an empty payload becomes a tombstone.', { default: false }),
 }
 
 export const otherOutboxSettings: readonly OtherSettings[] = [
-  noEffect('Debezium does not use it either. Name the column in `table.fields.additional.placement`.', [
+  noEffect('Debezium also ignores this setting. List the column in `table.fields.additional.placement`.', [
     'table.field.event.type',
   ]),
-  noEffect('The worker makes no spans, as Debezium without OpenTelemetry.', ['tracing.*']),
+  noEffect('The worker creates no spans, like Debezium without OpenTelemetry.', ['tracing.*']),
 ]

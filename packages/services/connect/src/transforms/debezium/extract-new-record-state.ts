@@ -13,31 +13,33 @@ import { isEnvelope } from './envelope.ts'
 
 const config = {
   'delete.tombstone.handling.mode': string(
-    'What becomes of a deleted row: `rewrite` keeps the old row with `__deleted`, `tombstone` a tombstone. Default: `tombstone`.',
+    'How to handle deletions: `rewrite` keeps the old row and adds `__deleted`, and `tombstone` emits a tombstone. Default: `tombstone`.',
     { default: null, oneOf: ['drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone'] },
   ),
   'delete.handling.mode': string(
-    'The form of Debezium 2: what becomes of a deleted row. There, the default is `drop`.',
+    'The Debezium 2 setting for handling deletions. In Debezium 2, it defaults to `drop`.',
     {
       default: null,
       oneOf: ['drop', 'rewrite', 'none'],
       importance: 'LOW',
     },
   ),
-  'drop.tombstones': boolean('The form of Debezium 2: whether the tombstone after a deleted row is dropped.', {
+  'drop.tombstones': boolean('The Debezium 2 setting for dropping the tombstone that follows a deletion.', {
     default: null,
     importance: 'LOW',
   }),
-  'add.fields': list('Fields of the original record to add, such as `op,source.ts_ms`. `op:kind` gives a new name.', {
+  'add.fields': list('Fields of the original record to add, such as `op,source.ts_ms`. `op:kind` renames a field.', {
     default: [],
   }),
-  'add.fields.prefix': string('The beginning of the names of these fields.', { default: '__' }),
-  'add.headers': list('The same for headers.', { default: [] }),
-  'add.headers.prefix': string('The beginning of the names of these headers.', { default: '__' }),
-  'route.by.field': string('A field of the row with the name of the topic.', { default: '' }),
+  'add.fields.prefix': string('The name prefix for added fields.', { default: '__' }),
+  'add.headers': list('Fields of the original record to add as headers, in the same format as `add.fields`.', {
+    default: [],
+  }),
+  'add.headers.prefix': string('The name prefix for added headers.', { default: '__' }),
+  'route.by.field': string('The row field that names the destination topic.', { default: '' }),
   [USE_DEFAULTS]: {
     ...useDefaults[USE_DEFAULTS],
-    doc: 'With `rewrite`: whether a null becomes the default value of its schema.',
+    doc: "With `rewrite`, whether to replace null with the schema's default value.",
   },
 } satisfies ConfigDef
 
@@ -59,7 +61,7 @@ export const extractNewRecordState: TransformationType = {
   config,
   otherSettings: [
     refused('Remove fields with ReplaceField.', ['drop.fields.header.name']),
-    noEffect('They belong to `drop.fields.header.name`.', ['drop.fields.*']),
+    noEffect('These settings apply only with `drop.fields.header.name`.', ['drop.fields.*']),
   ],
   create: (props) => {
     const values = readConfig(config, props)

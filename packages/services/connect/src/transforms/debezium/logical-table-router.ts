@@ -11,15 +11,18 @@ import { oncePerSchema, type Transform, type TransformationType } from '../trans
 import { isEnvelope } from './envelope.ts'
 
 const configOf = (field: string) => ({
-  'topic.regex': string('Only topics whose whole name matches are changed.'),
-  'topic.replacement': string('The new topic. `$1` stands for the first group.'),
-  'key.enforce.uniqueness': boolean('Whether the key gets a field that names the table.', { default: true }),
-  'key.field.name': string('The name of this field.', { default: field }),
-  'key.field.regex': string('A pattern for the old topic. Without a match, the field has its whole name.', {
-    default: '',
-  }),
-  'key.field.replacement': string('The value of the field if this pattern matches.', { default: '' }),
-  'schema.name.adjustment.mode': string('How the names of schemas are made valid for Avro.', {
+  'topic.regex': string('A regular expression for the topics to reroute. It must match the entire name.'),
+  'topic.replacement': string('The new topic name. `$1` refers to the first capture group.'),
+  'key.enforce.uniqueness': boolean('Whether to add a key field that identifies the source table.', { default: true }),
+  'key.field.name': string('The name of the added key field.', { default: field }),
+  'key.field.regex': string(
+    'A regular expression for the original topic name. If it does not match, the key field contains the full name.',
+    {
+      default: '',
+    },
+  ),
+  'key.field.replacement': string('The value of the key field if `key.field.regex` matches.', { default: '' }),
+  'schema.name.adjustment.mode': string('How to adjust schema names for Avro.', {
     default: 'none',
     oneOf: ['none', 'avro', 'avro_unicode'],
   }),

@@ -25,14 +25,14 @@ const RECOVERY_MODES = ['recovery', 'schema_only_recovery'] as const
 
 export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   ...captureConfig,
-  'database.hostname': string('The address of the server.'),
+  'database.hostname': string('The host name or IP address of the database server.'),
   'database.port': int('The port of the server.', { default: 3306 }),
-  'database.user': string('The name of a user who may read the tables and the binary log.'),
-  'database.password': password('The password of the user.', { default: null }),
+  'database.user': string('The database user, who needs read access to the tables and the binary log.'),
+  'database.password': password("The user's password.", { default: null }),
   'database.server.id': long('A server id that is unique among all servers and replication clients.', {
     check: between(1, 2 ** 32 - 1),
   }),
-  'database.ssl.mode': mode('Whether the connector uses TLS. Only the modes with verify check the certificate.', [
+  'database.ssl.mode': mode("The TLS mode. Only the verify modes validate the server's certificate.", [
     'preferred',
     'disabled',
     'required',
@@ -43,30 +43,35 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
     'verify-ca',
     'verify-full',
   ]),
-  'database.initial.statements': string('Statements for each new connection, with `;` between them.', { default: '' }),
+  'database.initial.statements': string('SQL statements to run on each new connection, separated by `;`.', {
+    default: '',
+  }),
   'database.include.list': patterns('databases to read'),
-  'database.exclude.list': patterns('databases to leave out'),
+  'database.exclude.list': patterns('databases to exclude'),
   'snapshot.mode': mode(
-    `${captureConfig['snapshot.mode'].doc} recovery: it takes the schema history from the server again.`,
+    `${captureConfig['snapshot.mode'].doc} recovery: rebuilds the schema history from the server.`,
     [...SNAPSHOT_MODES, ...RECOVERY_MODES],
   ),
   'snapshot.locking.mode': mode(
-    'How long a snapshot blocks writers. minimal: while it reads the definitions. extended: until its end. none: never, so it may have changes that the log repeats.',
+    'How long a snapshot blocks writers. minimal: while it reads the table definitions. extended: until it completes. none: never, so a change may appear in both the snapshot and the stream.',
     ['minimal', 'minimal_percona', 'minimal_percona_no_table_locks', 'extended', 'none'],
   ),
   'bigint.unsigned.handling.mode': mode(
-    'BIGINT UNSIGNED as int64, where values from 2^63 on are negative, or as a decimal.',
+    'How to represent BIGINT UNSIGNED: as int64, where values of 2^63 and above become negative, or as a decimal.',
     ['long', 'precise'],
   ),
   'inconsistent.schema.handling.mode': mode(
-    'For a change whose columns are unknown. fail stops the task. The others leave the change out.',
+    'How to handle a change whose columns are unknown. fail stops the task, and the other modes skip the change.',
     ['fail', 'warn', 'skip', 'ignore'],
   ),
-  'enable.time.adjuster': boolean('Whether the years 0 to 99 of dates become 1970 to 2069.', { default: true }),
-  'include.query': boolean('Whether `source.query` has the statement of a change, if the server logs it.', {
-    default: false,
-  }),
-  'include.schema.changes': boolean('Whether statements that change tables are sent to the topic `topic.prefix`.', {
+  'enable.time.adjuster': boolean('Whether to map the years 0 to 99 to the range 1970 to 2069.', { default: true }),
+  'include.query': boolean(
+    'Whether `source.query` contains the statement that caused a change, if the server logs it.',
+    {
+      default: false,
+    },
+  ),
+  'include.schema.changes': boolean('Whether to publish schema changes to the topic named by `topic.prefix`.', {
     default: true,
   }),
 }

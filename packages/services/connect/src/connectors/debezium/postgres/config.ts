@@ -36,22 +36,25 @@ export interface PostgresConfig extends CaptureConfig {
 
 export const postgresConfig: ConfigDefOf<PostgresConfig> = {
   ...captureConfig,
-  'database.hostname': string('The address of the server.'),
+  'database.hostname': string('The host name or IP address of the database server.'),
   'database.port': int('The port of the server.', { default: 5432 }),
-  'database.user': string('The name of a user with the right to replicate.'),
-  'database.password': password('The password of the user.', { default: null }),
-  'database.dbname': string('The database.'),
-  'database.sslmode': string('Whether connections are encrypted, and what is checked.', {
+  'database.user': string('The database user, who needs the replication privilege.'),
+  'database.password': password("The user's password.", { default: null }),
+  'database.dbname': string('The database to capture changes from.'),
+  'database.sslmode': string('The TLS mode, which controls encryption and certificate verification.', {
     default: 'prefer',
     oneOf: ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'],
   }),
-  'database.sslrootcert': string('A file with the certificates that the server may use.', { default: '' }),
-  'database.sslcert': string('A file with the certificate of the client, in PEM.', { default: '' }),
-  'database.sslkey': string('A file with its private key, in PEM or in PKCS #8 DER.', { default: '' }),
-  'database.sslpassword': password('The password of this key.', { default: null }),
-  'database.initial.statements': string('Statements that each new connection runs. `;;` is a semicolon in one.', {
-    default: '',
-  }),
+  'database.sslrootcert': string('The file of trusted certificates used to verify the server.', { default: '' }),
+  'database.sslcert': string('The client certificate file, in PEM format.', { default: '' }),
+  'database.sslkey': string("The client's private key file, in PEM or PKCS #8 DER format.", { default: '' }),
+  'database.sslpassword': password("The password of the client's private key.", { default: null }),
+  'database.initial.statements': string(
+    'SQL statements to run on each new connection. Use `;;` for a literal semicolon.',
+    {
+      default: '',
+    },
+  ),
   'plugin.name': string('The logical decoding plugin. Ottla supports only pgoutput.', {
     default: 'pgoutput',
     oneOf: ['pgoutput'],
@@ -60,15 +63,25 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
     default: 'debezium',
     check: (name: string) => (/^[a-z0-9_]{1,63}$/.test(name) ? null : 'Use only a-z, 0-9 and _'),
   }),
-  'slot.drop.on.stop': boolean('Whether a task that stops drops the slot. Later changes are lost.', { default: false }),
-  'publication.name': string('The publication. It says which tables are in the log.', { default: 'dbz_publication' }),
-  'publication.autocreate.mode': string('Which tables a new publication has. disabled: it must exist.', {
-    default: 'all_tables',
-    oneOf: ['all_tables', 'filtered', 'no_tables', 'disabled'],
-  }),
-  'publish.via.partition.root': boolean('Whether the rows of all partitions go to the topic of their table.', {
+  'slot.drop.on.stop': boolean('Whether to drop the slot when the task stops. Subsequent changes are lost.', {
     default: false,
   }),
+  'publication.name': string('The publication that determines which tables are streamed.', {
+    default: 'dbz_publication',
+  }),
+  'publication.autocreate.mode': string(
+    'Which tables to include when creating the publication. With disabled, the publication must already exist.',
+    {
+      default: 'all_tables',
+      oneOf: ['all_tables', 'filtered', 'no_tables', 'disabled'],
+    },
+  ),
+  'publish.via.partition.root': boolean(
+    "Whether changes to all partitions of a table go to the parent table's topic.",
+    {
+      default: false,
+    },
+  ),
   'replica.identity.autoset.values': string('Replica identities to set, such as `public.a:FULL,public.b:INDEX name`.', {
     default: '',
     check: (text: string) => {
@@ -77,19 +90,22 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
       return validatePatterns(rules.map(({ pattern }) => pattern))
     },
   }),
-  'hstore.handling.mode': mode('hstore as a string with JSON, or as a map.', ['json', 'map']),
-  'interval.handling.mode': mode('Intervals in µs, with 30.4375 days in a month, or as strings.', [
-    'numeric',
-    'string',
-  ]),
-  'money.fraction.digits': int('The scale of the decimals for money.', { default: 2 }),
-  'include.unknown.datatypes': boolean('Whether columns of unknown types are sent as the bytes of their strings.', {
-    default: false,
-  }),
+  'hstore.handling.mode': mode('How to represent hstore values: as JSON strings or as maps.', ['json', 'map']),
+  'interval.handling.mode': mode(
+    'How to represent intervals: in microseconds, assuming 30.4375 days per month, or as strings.',
+    ['numeric', 'string'],
+  ),
+  'money.fraction.digits': int('The number of decimal places in money values.', { default: 2 }),
+  'include.unknown.datatypes': boolean(
+    'Whether columns of unknown types are sent as the bytes of their text representation.',
+    {
+      default: false,
+    },
+  ),
   'message.prefix.include.list': patterns('prefixes of `pg_logical_emit_message` to read'),
-  'message.prefix.exclude.list': patterns('prefixes of `pg_logical_emit_message` to leave out'),
+  'message.prefix.exclude.list': patterns('prefixes of `pg_logical_emit_message` to exclude'),
   'schema.include.list': patterns('schemas to read'),
-  'schema.exclude.list': patterns('schemas to leave out'),
+  'schema.exclude.list': patterns('schemas to exclude'),
   'unavailable.value.placeholder': string('The placeholder for an unchanged TOAST value, which the log omits.', {
     default: '__debezium_unavailable_value',
   }),

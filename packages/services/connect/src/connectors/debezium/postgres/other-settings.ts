@@ -4,7 +4,7 @@ import { otherCaptureSettings } from '../other-settings.ts'
 
 export const otherPostgresSettings: readonly OtherSettings[] = [
   ...otherCaptureSettings,
-  noEffect('A snapshot takes no locks, and sees the tables as they were at the start of the slot.', [
+  noEffect("A snapshot takes no locks, and sees the tables as they were at the slot's starting position.", [
     'snapshot.isolation.mode',
     'snapshot.locking.mode',
   ]),
@@ -20,7 +20,7 @@ export const otherPostgresSettings: readonly OtherSettings[] = [
     'schema.history.internal',
     'schema.history.internal.*',
   ]),
-  noEffect('For PostgreSQL, Debezium does not use it either.', [
+  noEffect("Debezium's PostgreSQL connector also ignores these settings.", [
     'include.schema.changes',
     'include.schema.comments',
     'database.server.id',
@@ -34,7 +34,7 @@ export const otherPostgresSettings: readonly OtherSettings[] = [
     ['connector', 'connector_and_driver'],
   ),
   refused(
-    'The connector resumes at the later of both positions.',
+    "The connector resumes from the stored offset or the slot's position, whichever is later.",
     ['offset.mismatch.strategy'],
     ['no_validation', 'trust_greater_lsn'],
   ),
@@ -45,12 +45,12 @@ export const otherPostgresSettings: readonly OtherSettings[] = [
   refused('Debezium 2.0 removed it. Use skipped.operations.', ['truncate.handling.mode'], ['skip']),
   refused('Debezium 2.0 removed it. Use unavailable.value.placeholder.', ['toasted.value.placeholder']),
   refused(
-    'Use the transformation RegexRouter.',
+    'Use the RegexRouter transformation.',
     ['topic.naming.strategy'],
     ['io.debezium.schema.SchemaTopicNamingStrategy'],
   ),
   refused(
-    'It requires a Java class.',
+    'This setting requires a Java class.',
     ['sourceinfo.struct.maker'],
     ['io.debezium.connector.postgresql.PostgresSourceInfoStructMaker'],
   ),
