@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { VERSION } from '@ottla/base'
 import { expect, test } from 'vitest'
@@ -42,4 +42,11 @@ test('release notes cover one version, with absolute links', () => {
 
 test.each(['1.1.0', '2.0.0'])('%s cannot be released without notes', (version) => {
   expect(() => releaseNotes(CHANGELOG, version)).toThrow('has no notes')
+})
+
+test('third-party actions are pinned by commit, because their owners can move a tag', () => {
+  const files = globSync('.github/**/*.{yml,yaml}', { cwd: root })
+  const uses = files.flatMap((file) => readFileSync(join(root, file), 'utf8').match(/\buses: (?!\.\/).*/g) ?? [])
+  expect(uses).not.toEqual([])
+  expect(uses.filter((line) => !/@[0-9a-f]{40} # v\d/.test(line))).toEqual([])
 })

@@ -3,39 +3,39 @@ description: Checks out the test suites of KafkaJS, Karapace, ksqlDB and its tut
 runs:
   using: composite
   steps:
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       with:
         repository: tulios/kafkajs
         ref: 55b0b416308b9e597a5a6b97b0a6fd6b846255dc
         path: suites/kafkajs
         persist-credentials: false
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       with:
         repository: Aiven-Open/karapace
         ref: 3bbc1f8d30d7b650f49b75128ba9a46fdab61a67
         path: suites/karapace
         persist-credentials: false
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       with:
         repository: confluentinc/kafka-tutorials
         ref: 6225e7c1957911520391c7fe0e857138638714fe
         path: suites/kafka-tutorials
         persist-credentials: false
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       with:
         repository: confluentinc/ksql
         ref: 354e3d1c2d217dc846460ea757f62278586ec61a
         path: suites/ksql
         sparse-checkout: ksqldb-functional-tests/src/test/resources/query-validation-tests
         persist-credentials: false
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       with:
         repository: strimzi/strimzi-kafka-operator
         ref: 8541da1e336bdcda9647aeacfbc2048e57580a52
         path: suites/strimzi
         sparse-checkout: examples/metrics
         persist-credentials: false
-    - uses: actions/checkout@v4
+    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       with:
         ref: 62a1305bcd1383e182d03de43712f4d976dc56a5
         path: suites/previous
