@@ -1,14 +1,17 @@
 /**
  * `npm run build`: writes `dist/ottla-VERSION.tgz` for `npm install`. It contains the `ottla` command, all exports of
  * the package `ottla`, and their types. Packages that are also published separately get their own tarball. The unpacked
- * folders are in `dist/npm`.
+ * folders are in `dist/npm`. `--embedded-licenses` downloads the license texts of embedded libraries, and needs Cargo.
  */
-import { appendFileSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { basename, join, relative, sep } from 'node:path'
+import { parseArgs } from 'node:util'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
 import { bundleCommand, LEFT_OUT, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
 import { copyDeclarations, emitDeclarations } from './build/declarations.ts'
+import { downloadLibrary } from './build/download-library.ts'
 import { bundleKafkaJs } from './build/kafkajs.ts'
 import {
   dependencyOf,
@@ -22,7 +25,7 @@ import {
 import { conditionsOf, hiddenPackageOf, hideNativePackages, NOT_KAFKAJS, writeCommonJs } from './build/portable.ts'
 import { requiredBuiltins } from './build/required-builtins.ts'
 import { sbomOf } from './build/sbom.ts'
-import { bundledLibraries, installedLibraries, noticesOf } from './build/third-party.ts'
+import { type BundledLibrary, bundledLibraries, installedLibraries, noticesOf } from './build/third-party.ts'
 import { runNpm } from './npm.mjs'
 
 /** Few programs need these packages, and npm warns everybody about their install scripts. */
@@ -50,8 +53,12 @@ const BUNDLE_OPTIONS: BuildOptions = {
   absWorkingDir: root,
 }
 
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { 'embedded-licenses': { type: 'boolean', default: false } },
+})
 /** A test names another folder, so that it can run beside others, and the packages that it needs. */
-const [dist = join(root, 'dist'), ...requested] = process.argv.slice(2)
+const [dist = join(root, 'dist'), ...requested] = positionals
 const selected = requested.length > 0 ? requested : PUBLISHED
 
 async function main(): Promise<void> {
@@ -106,7 +113,7 @@ async function writePackage(
   copyFileSync(join(from, 'README.md'), join(to, 'README.md'))
   const dependencies = exactVersions(bundles, versions)
   const bundled = bundledLibraries(bundles)
-  writeFileSync(join(to, 'THIRD-PARTY.txt'), noticesOf(bundled))
+  writeFileSync(join(to, 'THIRD-PARTY.txt'), thirdPartyNotices(bundled))
   writeFileSync(join(to, SBOM_FILE), sbomOf(manifest, bundled, installedLibraries(Object.keys(dependencies))))
   const published = {
     name: manifest.name,
@@ -134,6 +141,16 @@ async function writePackage(
   }
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
   return to
+}
+
+function thirdPartyNotices(bundled: readonly BundledLibrary[]): string {
+  if (!options['embedded-licenses']) return noticesOf(bundled)
+  const downloads = mkdtempSync(join(tmpdir(), 'ottla-licenses-'))
+  try {
+    return noticesOf(bundled, (library) => downloadLibrary(library, downloads))
+  } finally {
+    rmSync(downloads, { recursive: true })
+  }
 }
 
 /** esbuild gives such an import only a default export, so code that works in the workspace fails in the package. */

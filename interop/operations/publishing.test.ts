@@ -42,7 +42,14 @@ function release(...args: string[]): Promise<string> {
 }
 
 function build(): Promise<string> {
-  return release('--', '--pull=never', '--layers=false', '--network=host', ...npmConfigMounts(dir))
+  return release(
+    '--skip-embedded-licenses',
+    '--',
+    '--pull=never',
+    '--layers=false',
+    '--network=host',
+    ...npmConfigMounts(dir),
+  )
 }
 
 function writeJson(name: string, value: object): string {

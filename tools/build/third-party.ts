@@ -33,6 +33,7 @@ const INLINED_PACKAGE = /^\/\/.*node_modules\/\.pnpm\/(@?[^@/]+)@([^_/]+)/gm
 const CRATE_PATH = /\/([\w-]+)-(\d+\.\d+\.\d+)\/src\//g
 /** Apache-licensed packages in which one file declares another license in its first comment. */
 const FILES_WITH_NOTICE: Readonly<Record<string, string>> = { '@bufbuild/protobuf': 'dist/esm/wire/varint.js' }
+const OMITTED_TEXT = 'This build omits the license text. To include it, run: npm run build -- --embedded-licenses'
 
 /** The packages whose files esbuild has read for these bundles. */
 export function bundledLibraries(bundles: readonly Metafile[]): BundledLibrary[] {
@@ -78,15 +79,26 @@ export function installedLibraries(names: readonly string[]): Library[] {
   return [...libraries.values()]
 }
 
-/** The content of THIRD-PARTY.txt. Throws if a library ships no license text. */
-export function noticesOf(libraries: readonly BundledLibrary[]): string {
-  return libraries.map(noticeOf).join('\n---\n\n')
+/**
+ * The content of THIRD-PARTY.txt. Embedded libraries are not installed, so their texts are included only if `download`
+ * supplies their folders. Throws if a library ships no license text.
+ */
+export function noticesOf(libraries: readonly BundledLibrary[], download?: (library: Library) => string): string {
+  const notices: string[] = []
+  for (const library of libraries) {
+    notices.push(`${library.name} ${library.version}\n\n${licenseText(library, library.folder)}\n`)
+    for (const inner of library.embedded) {
+      const text = download === undefined ? OMITTED_TEXT : licenseText(inner, download(inner))
+      notices.push(`${inner.name} ${inner.version} (${inner.ecosystem}), embedded in ${library.name}\n\n${text}\n`)
+    }
+  }
+  return notices.join('\n---\n\n')
 }
 
-function noticeOf({ name, version, license, folder, embedded }: BundledLibrary): string {
+function licenseText({ name, license }: Library, folder: string): string {
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8').trim()
   const files = readdirSync(folder).sort()
-  const texts = files.filter((file) => /^licen[cs]e([.-][\w.]+)?$/i.test(file)).map(read)
+  const texts = files.filter((file) => /^(licen[cs]e|copying)([.-][\w.]+)?$/i.test(file)).map(read)
   const fileWithNotice = FILES_WITH_NOTICE[name]
   if (texts.length === 0) {
     if (license !== 'Apache-2.0' && fileWithNotice === undefined)
@@ -96,11 +108,7 @@ function noticeOf({ name, version, license, folder, embedded }: BundledLibrary):
   if (fileWithNotice !== undefined) texts.push(firstComment(read(fileWithNotice)))
   // Section 4(d) of the Apache License requires redistributors to reproduce these files.
   texts.push(...files.filter((file) => /^notice(\.\w+)?$/i.test(file)).map(read))
-  if (embedded.length > 0) {
-    const list = embedded.map((library) => `- ${library.name} ${library.version} (${library.ecosystem})`)
-    texts.push(`This library embeds the following libraries, each under its own license:\n${list.join('\n')}`)
-  }
-  return `${name} ${version}\n\n${texts.join('\n\n')}\n`
+  return texts.join('\n\n')
 }
 
 function firstComment(source: string): string {

@@ -1,4 +1,4 @@
-/** Builds everything that a release publishes. Needs Podman and Helm. */
+/** Builds everything that a release publishes. Needs Podman, Helm and Cargo. */
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,6 +14,8 @@ export interface Release {
   readonly registry: string
   /** For example, `amd64` and `arm64`. */
   readonly architectures: readonly string[]
+  /** Whether to download the license texts of embedded libraries. */
+  readonly embeddedLicenses: boolean
   /** Extra arguments for `podman build`. */
   readonly buildArgs: readonly string[]
 }
@@ -46,9 +48,9 @@ export function buildRelease(release: Release): void {
   writeChecksums(join(release.dir, 'assets'))
 }
 
-function buildPackages({ dir }: Release): void {
+function buildPackages({ dir, embeddedLicenses }: Release): void {
   const dist = join(dir, 'dist')
-  run(process.execPath, join(root, 'tools', 'build.ts'), dist)
+  run(process.execPath, join(root, 'tools', 'build.ts'), dist, ...(embeddedLicenses ? ['--embedded-licenses'] : []))
   for (const file of globSync('*.{tgz,cdx.json}', { cwd: dist })) cpSync(join(dist, file), join(dir, 'assets', file))
 }
 

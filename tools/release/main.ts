@@ -17,6 +17,8 @@ const { values: options, positionals } = parseArgs({
     publish: { type: 'boolean', default: false },
     registry: { type: 'string', default: 'localhost' },
     arch: { type: 'string', multiple: true, default: [process.arch === 'x64' ? 'amd64' : process.arch] },
+    // For tests whose npm registry contains no third-party packages.
+    'skip-embedded-licenses': { type: 'boolean', default: false },
     out: { type: 'string', default: join(root, 'dist') },
   },
 })
@@ -24,6 +26,7 @@ const release: Release = {
   dir: resolve(options.out, 'release'),
   registry: options.registry,
   architectures: options.arch,
+  embeddedLicenses: !options['skip-embedded-licenses'],
   buildArgs: positionals,
 }
 // The chart names the image's registry, so a build is valid only for the target that it was made for.
