@@ -5,6 +5,7 @@ const warningFor = (properties: object) => durabilityWarning({ properties: new M
 
 it('warns if a flush interval overrides fsync', () => {
   expect(warningFor({ 'log.flush.interval.ms': '1000' })).toContain('Remove log.flush.interval.ms')
+  expect(warningFor({ 'log.flush.scheduler.interval.ms': '1000' })).toContain('Remove log.flush.scheduler')
   expect(warningFor({ 'log.flush.interval.messages': '2', 'ottla.durability': 'fsync' })).not.toBeNull()
 })
 
