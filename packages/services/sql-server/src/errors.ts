@@ -1,3 +1,4 @@
+import { KafkaError } from '@ottla/client'
 import { errorCodeOf, statusOfCode } from '@ottla/service-kit'
 import { LocatedSqlError, SqlError } from '@ottla/sql'
 
@@ -37,12 +38,18 @@ export const FORBIDDEN = 40_301
 /** Converts any error to a ServerError. Within a statement, a missing topic or rejected schema is a statement error. */
 export function serverError(error: unknown, statementText?: string, entities: readonly unknown[] = []): ServerError {
   const status = statusOfCode(errorCodeOf(error))
-  const message = error instanceof Error ? error.message : String(error)
   const isStatementError =
     error instanceof SqlError || (statementText !== undefined && [400, 404, 409, 422].includes(status))
   const code = isStatementError ? BAD_STATEMENT : status === 403 ? FORBIDDEN : status * 100
-  const found = error instanceof ServerError ? error : new ServerError(code, message)
+  const found = error instanceof ServerError ? error : new ServerError(code, messageOf(error))
   if (statementText !== undefined) found.details ??= { statementText, entities }
   if (error instanceof LocatedSqlError) found.offset = error.offset
   return found
+}
+
+function messageOf(error: unknown): string {
+  const isUnknown = error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION'
+  if (isUnknown && error.topic !== null && error.partition === null)
+    return `there is no topic "${error.topic}". "show topics", "show streams" and "show tables" list what you can query`
+  return error instanceof Error ? error.message : String(error)
 }

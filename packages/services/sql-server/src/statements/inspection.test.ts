@@ -13,3 +13,9 @@ it('counts the late and the skipped records of a query', async () => {
   )
   await expect.poll(() => queriesOf(sql), SOON).toMatchObject([{ lateRecords: 1, skippedRecords: 2, lag: 0 }])
 })
+
+it('reports a missing topic in terms of SQL', async () => {
+  const { sql } = await setUp()
+  for (const statement of ['describe nope', 'explain select * from nope', 'create stream s as select * from nope'])
+    await expect(sql.execute(statement)).rejects.toThrow('there is no topic "nope". "show topics"')
+})
