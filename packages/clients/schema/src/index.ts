@@ -43,7 +43,7 @@ export {
   mismatch,
   readableText,
 } from './serde/decode.ts'
-export { bytesToSend, encodeJsonText, encodeValue, type PendingWrite } from './serde/encode.ts'
+export { bytesToSend, encodeJsonText, encodeValue, messageNamed, type PendingWrite } from './serde/encode.ts'
 export { detectSchema, headerName, namedSchema, prefix, type SchemaPayload } from './serde/frame.ts'
 export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'

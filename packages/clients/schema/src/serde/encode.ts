@@ -55,8 +55,8 @@ export function encodeValue({ known: { schema }, message }: Pick<Framed, 'known'
   return isProtobuf(schema) ? encodeProto(schema.parsed, message!, value) : Buffer.from(stringifyJson(value))
 }
 
-/** Outer messages come before nested ones. */
-function messageNamed(
+/** Finds a message, or the first one if `name` is undefined. Outer messages come before nested ones. */
+export function messageNamed(
   messages: readonly ProtoMessage[],
   name: string | undefined,
 ): { readonly message: ProtoMessage; readonly path: readonly number[] } | undefined {

@@ -39,6 +39,11 @@ export function fromJsonSchema(document: JsonDocument, maxTypes: number, inferen
   }
 }
 
+/** The names that the root object must always contain. The annotation `optional` also covers nullable properties. */
+export function requiredProperties(document: JsonDocument): ReadonlySet<unknown> {
+  return withBudget('mapping the types', () => new Mapper(document, 0, 'full').requiredOf(document.root))
+}
+
 class Mapper {
   readonly #document: JsonDocument
   readonly #expansion: Expansion
@@ -75,6 +80,10 @@ class Mapper {
       parameters: keyword('connect.parameters'),
       default: fallback === null ? null : () => parseJson(JSON.stringify(fallback)),
     })
+  }
+
+  requiredOf(schema: unknown): ReadonlySet<unknown> {
+    return new Set(valuesOf(this.#flatten([schema]).parts, 'required').flatMap(listOf))
   }
 
   /** Follows `$ref`, `allOf`, and choices between one schema and null. There are no parts after any other choice. */

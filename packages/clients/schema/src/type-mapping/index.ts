@@ -4,8 +4,9 @@
  */
 export type { DataType } from './data-type.ts'
 export { fromAvro } from './from-avro.ts'
-export { fromJsonSchema } from './from-json-schema.ts'
+export { fromJsonSchema, requiredProperties } from './from-json-schema.ts'
 export { fromProtobuf } from './from-protobuf.ts'
+export { fromSchema } from './from-schema.ts'
 export { toAvroSchema } from './to-avro.ts'
 export { toJsonSchema } from './to-json-schema.ts'
 export { type Nulls, timeMessage, toProtobufSchema } from './to-protobuf.ts'

@@ -1,5 +1,5 @@
 /** Converts between SQL types and the data types of `@ottla/schema`. */
-import { type Framed, isAvro, isProtobuf, type JsonSchema } from '@ottla/schema'
+import type { Framed, JsonSchema } from '@ottla/schema'
 import { LogicalType, type Schema } from '@ottla/schema/connect-schema'
 import * as mapping from '@ottla/schema/type-mapping'
 import type { Encoding } from '../catalog/source.ts'
@@ -43,18 +43,12 @@ export type SchemaRoot = Pick<Framed, 'known' | 'message'>
  * The type of decoded values. Unions and recursive references are `ANY`. Throws SqlError if the schema is too large.
  */
 export function typeOfSchema(root: SchemaRoot): SqlType {
-  return withSqlErrors(() => sqlType(dataTypeOf(root), root.known.schemaType === 'JSON'))
+  return withSqlErrors(() => sqlType(mapping.fromSchema(root, MAX_TYPES), root.known.schemaType === 'JSON'))
 }
 
 /** The type that a declaration infers. Unlike in `typeOfSchema`, entry lists are maps and wrappers are primitives. */
 export function declaredTypeOf(root: SchemaRoot): SqlType {
-  return withSqlErrors(() => sqlType(collapse(dataTypeOf(root)), root.known.schemaType === 'JSON'))
-}
-
-function dataTypeOf({ known: { schema }, message }: SchemaRoot): mapping.DataType {
-  if (isAvro(schema)) return mapping.fromAvro(schema.type, MAX_TYPES)
-  if (isProtobuf(schema)) return mapping.fromProtobuf(schema.parsed, message!, MAX_TYPES)
-  return mapping.fromJsonSchema((schema as JsonSchema).document, MAX_TYPES)
+  return withSqlErrors(() => sqlType(collapse(mapping.fromSchema(root, MAX_TYPES)), root.known.schemaType === 'JSON'))
 }
 
 function collapse(type: mapping.DataType): mapping.DataType {
