@@ -185,6 +185,10 @@ const ADVICE: ReadonlyMap<number, string> = new Map([
     'This user lacks a permission: an administrator can add an ACL for the group.',
   ],
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, 'This user lacks a permission on the cluster.'],
+  [
+    ErrorCode.SECURITY_DISABLED,
+    'To enable ACLs, set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users on every node, and restart the nodes.',
+  ],
   [ErrorCode.SASL_AUTHENTICATION_FAILED, 'Check user name, password and mechanism.'],
   [
     ErrorCode.NOT_ENOUGH_REPLICAS,

@@ -1,11 +1,13 @@
 /** Connection options and client setup shared by all commands that use a cluster. */
 
-import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
+import { NetworkError } from '@ottla/base'
+import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { anyBroker, isTokenOutage, overrideProperty } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { resolveOwnReferences } from '@ottla/io-node/config-providers'
 import { MetadataRequestType } from '@ottla/protocol'
 import type { Command } from 'commander'
+import { exitCodeOf } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { DEFAULT_CLUSTER } from './default-cluster.ts'
@@ -16,6 +18,8 @@ export interface ClusterOptions {
   readonly X: readonly string[]
   readonly config?: string
   readonly profile?: string
+  /** How hints spell `--config`, if the command has another name for it. */
+  readonly configFlag?: string
 }
 
 export function withCluster(command: Command): Command {
@@ -67,7 +71,9 @@ export async function withKafka<T>(
   const { given, ...found } = await resolveCluster(options)
   const kafka = new Kafka({ ...found.options, ...overrides })
   try {
-    await probeBrokers(kafka, given)
+    await probeBrokers(kafka, given).catch((error: unknown) => {
+      throw withSecurityHint(error, options)
+    })
     return await work(kafka)
   } catch (error) {
     throw given === 0 ? withNoBrokerHint(error) : error
@@ -152,6 +158,25 @@ async function profileProperties(name: string | undefined): Promise<Readonly<Rec
   const all = await readProfiles()
   const chosen = name ?? all.current
   return chosen === null ? {} : profileNamed(chosen, all)
+}
+
+/** Replaces the client's advice, which names its `tls` and `sasl` options, with advice for the command line. */
+function withSecurityHint(error: unknown, { configFlag = '--config' }: ClusterOptions): unknown {
+  if (!(error instanceof KafkaError) || !(error.cause instanceof NetworkError)) return error
+  const advice = SECURITY_ADVICE[error.cause.code]
+  if (advice === undefined) return error
+  const problem = `cannot connect to ${error.address ?? 'the cluster'}: ${error.cause.message}`
+  return new CliError(`${problem}. ${advice} Pass client properties with ${configFlag} FILE.`, {
+    cause: error,
+    exitCode: exitCodeOf(error),
+  })
+}
+
+const SECURITY_ADVICE: Readonly<Record<string, string>> = {
+  ECONNRESET: 'If the broker is running, check that security.protocol matches its use of TLS and SASL on this port.',
+  EPROTO: 'Check that the address is a Kafka port, and that security.protocol matches its listener.',
+  ETLS: "If a private CA signed the broker's certificate, set ssl.ca.location or ssl.truststore.location.",
+  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'Set ssl.keystore.location to your client certificate and key.',
 }
 
 /** Adds a hint if no cluster was specified and no local node is running. Other errors carry their own hints. */

@@ -5,15 +5,20 @@ import type { Kafka, KafkaError } from '@ottla/client'
 import { CliError, errorText } from '@ottla/host/process'
 import { exitCodeOf } from '../exit-codes.ts'
 
-/** Runs `work`. If it fails because a topic does not exist, the error names similar topics. */
+/** Runs `work`. If it fails because a topic or partition does not exist, the error names alternatives. */
 export async function withTopicSuggestions<T>(kafka: Kafka, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
-    const { code, topic } = error as KafkaError
+    const { code, topic, partition } = error as KafkaError
     if (code !== 'UNKNOWN_TOPIC_OR_PARTITION' || typeof topic !== 'string') throw error
     const topics = await kafka.admin().topics.list({ internal: true })
-    if (topics.some(({ name }) => name === topic)) throw error
+    const count = topics.find(({ name }) => name === topic)?.partitions.length
+    if (count !== undefined) {
+      if (partition === null || partition < count) throw error
+      const message = `topic "${topic}" has no partition ${partition}: its partitions are 0 to ${count - 1}`
+      throw new CliError(message, { cause: error, exitCode: exitCodeOf(error) })
+    }
     throw notFoundError(
       error,
       `there is no topic "${topic}"`,
@@ -49,6 +54,15 @@ export async function withTransactionSuggestions<T>(kafka: Kafka, id: string, wo
     if ((error as KafkaError).code !== 'TRANSACTIONAL_ID_NOT_FOUND') throw error
     const ids = (await kafka.admin().transactions.list()).map((one) => one.transactionalId)
     throw notFoundError(error, `there is no transactional id "${id}"`, id, ids, 'txn ls')
+  }
+}
+
+/** Call only after the broker has rejected the configs, because it may support keys that Ottla does not. */
+export async function rejectMisspelledConfigs(keys: readonly string[]): Promise<void> {
+  const { topicConfigs } = await import('@ottla/metadata')
+  for (const key of keys) {
+    const advice = topicConfigs.has(key) ? null : didYouMean(key, [...topicConfigs.keys()])
+    if (advice !== null) throw new CliError(`a topic has no config "${key}". ${advice}`, { exitCode: 2 })
   }
 }
 

@@ -1,4 +1,5 @@
 /** `ottla consume`: prints records. */
+
 import { KEY_WINDOW_TYPES, type KeyWindowType } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
@@ -13,11 +14,11 @@ import { FORMAT_HELP, recordFormat } from '../client/record-format.ts'
 import { recordToJson } from '../client/record-json.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
-import { collect } from '../input/collect.ts'
+import { partitionNumber } from '../input/partition.ts'
 
 interface ConsumeOptions extends ClusterOptions {
   readonly offset: string
-  readonly partition: readonly string[]
+  readonly partition: readonly number[]
   readonly count?: string
   readonly exit?: boolean
   readonly group?: string
@@ -32,7 +33,12 @@ interface ConsumeOptions extends ClusterOptions {
 export function consume(command: Command): void {
   withCluster(command.description('prints the records of topics').argument('<topic...>'))
     .option('-o, --offset <range>', RANGE_HELP, 'start')
-    .option('-p, --partition <number>', 'read only this partition; may be repeated', collect, [])
+    .option(
+      '-p, --partition <number>',
+      'read only this partition; may be repeated',
+      (text, previous: readonly number[]) => [...previous, partitionNumber(text)],
+      [],
+    )
     .option('-c, --count <number>', 'exit after this many records')
     .option('-e, --exit', 'exit after the last existing record')
     .option('-g, --group <group>', 'join this consumer group and commit offsets')
@@ -74,9 +80,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   let remaining = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
   if (!(remaining > 0)) throw new CliError(`--count ${options.count}: write a positive number`, { exitCode: 2 })
   const selection = topics.flatMap((topic): (string | TopicPartition)[] =>
-    options.partition.length === 0
-      ? [topic]
-      : options.partition.map((number) => ({ topic, partition: Number(number) })),
+    options.partition.length === 0 ? [topic] : options.partition.map((partition) => ({ topic, partition })),
   )
   using stop = new ShutdownSignal()
   const interrupted = new AbortController()

@@ -1,6 +1,5 @@
 /** `ottla topic`: topics, their partitions and their configs. */
 
-import { didYouMean } from '@ottla/base/similar'
 import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type BackupReport, readBackups } from '@ottla/platform'
@@ -19,11 +18,12 @@ import {
   table,
   withOutput,
 } from '../client/print.ts'
-import { withTopicSuggestions } from '../client/suggest.ts'
+import { rejectMisspelledConfigs, withTopicSuggestions } from '../client/suggest.ts'
 import { readTiers, TIER_COLUMNS, type TierUsage } from '../client/tiers.ts'
 import { readableTopicConfigs } from '../client/topic-configs.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
+import { partitionNumber } from '../input/partition.ts'
 import { addConfig } from './config.ts'
 import { addCatalog } from './topic-catalog.ts'
 
@@ -104,21 +104,12 @@ Examples:
           print(validateOnly ? `${name} can be created${count}\n` : `created ${name}${count}\n`)
         }
         for (const [name, error] of failed) {
-          if (error.code === 'INVALID_CONFIG') await refuseMisspelled(Object.keys(topics[0]!.configs!))
+          if (error.code === 'INVALID_CONFIG') await rejectMisspelledConfigs(Object.keys(topics[0]!.configs!))
           if (error.code !== 'TOPIC_ALREADY_EXISTS' || options.ifNotExists !== true) throw error
           print(`${name} exists already\n`)
         }
       })
     })
-}
-
-/** Call only after the broker has rejected the configs, because it may support keys that Ottla does not. */
-async function refuseMisspelled(keys: readonly string[]): Promise<void> {
-  const { topicConfigs } = await import('@ottla/metadata')
-  for (const key of keys) {
-    const advice = topicConfigs.has(key) ? null : didYouMean(key, [...topicConfigs.keys()])
-    if (advice !== null) throw new CliError(`a topic has no config "${key}". ${advice}`, { exitCode: 2 })
-  }
 }
 
 function newTopic(name: string, options: CreateOptions): NewTopic {
@@ -272,7 +263,7 @@ function addAddPartitions(command: Command): void {
 
 interface TrimOptions extends ClusterOptions {
   readonly before: string
-  readonly partition?: string
+  readonly partition?: number
   readonly yes?: boolean
   readonly dryRun?: boolean
 }
@@ -280,7 +271,7 @@ interface TrimOptions extends ClusterOptions {
 function addTrim(command: Command): void {
   withCluster(command.command('trim').description('deletes old records from a topic').argument('<topic>'))
     .requiredOption('--before <position>', POSITION_HELP)
-    .option('-p, --partition <number>', 'trim only this partition')
+    .option('-p, --partition <number>', 'trim only this partition', partitionNumber)
     .option('--dry-run', 'show what would be deleted without deleting it')
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText('after', '\nExample:\n  ottla topic trim orders --before @-7d --dry-run')
@@ -292,7 +283,7 @@ function addTrim(command: Command): void {
 async function trim(kafka: Kafka, name: string, { before, partition, yes, dryRun }: TrimOptions): Promise<void> {
   const { topics, offsets } = kafka.admin()
   const position = parsePosition(before, Date.now())
-  const selection = partition === undefined ? name : { topic: name, partition: Number(partition) }
+  const selection = partition === undefined ? name : { topic: name, partition }
   const [starts, ends] = await withTopicSuggestions(kafka, async () =>
     Promise.all([offsets.list(selection, 'start'), offsets.list(selection, 'end')]),
   )

@@ -6,6 +6,7 @@ import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.t
 import { confirm } from '../client/confirm.ts'
 import { formatDuration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { withTopicSuggestions, withTransactionSuggestions } from '../client/suggest.ts'
+import { partitionNumber } from '../input/partition.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -85,7 +86,7 @@ function addProducers(command: Command): void {
 }
 
 interface AbortOptions extends ClusterOptions {
-  readonly partition: string
+  readonly partition: number
   readonly producer: string
   readonly yes?: boolean
 }
@@ -97,14 +98,14 @@ function addAbort(command: Command): void {
       .description('aborts a hanging transaction that its coordinator no longer tracks')
       .argument('<topic>'),
   )
-    .requiredOption('-p, --partition <number>', 'the partition with the open transaction')
+    .requiredOption('-p, --partition <number>', 'the partition with the open transaction', partitionNumber)
     .requiredOption('--producer <id>', 'the producer id from `ottla txn producers`')
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText('after', '\nExample:\n  ottla txn abort orders -p 0 --producer 4000')
     .action(async (topic: string, options: AbortOptions) => {
       await withKafka(options, async (kafka) => {
         const { transactions } = kafka.admin()
-        const at = { topic, partition: Number(options.partition) }
+        const at = { topic, partition: options.partition }
         const producers = await transactions.producers(at)
         const open = producers.find((one) => one.openSince !== null && String(one.producerId) === options.producer)
         if (open === undefined) {

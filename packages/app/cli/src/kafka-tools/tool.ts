@@ -67,6 +67,7 @@ function clusterOptionsOf(options: ToolOptions, properties: ReadonlyMap<string, 
   return {
     ...(brokers !== undefined && { brokers }),
     ...(profile !== undefined && { profile }),
+    configFlag: '--command-config',
     X: Array.from(properties, ([key, value]) => `${key}=${value}`),
     ...(config === undefined ? {} : { config }),
   }

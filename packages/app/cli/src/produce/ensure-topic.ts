@@ -1,6 +1,7 @@
 import { type Kafka, partial } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { canonicalText, topicConfigs } from '@ottla/metadata'
+import { rejectMisspelledConfigs } from '../client/suggest.ts'
 
 /** Creates the topic. An existing topic must already match, because altering its retention could delete records. */
 export async function ensureTopic(
@@ -11,6 +12,7 @@ export async function ensureTopic(
   const admin = kafka.admin()
   const error = (await partial(admin.topics.create([{ name, configs }]))).failed.get(name)
   if (error === undefined) return
+  if (error.code === 'INVALID_CONFIG') await rejectMisspelledConfigs(Object.keys(configs))
   // Brokers check the CREATE permission first, so a denied topic may exist too.
   const isDenied = error.code === 'TOPIC_AUTHORIZATION_FAILED'
   if (!isDenied && error.code !== 'TOPIC_ALREADY_EXISTS') throw error

@@ -64,10 +64,13 @@ async function handshake(connection: PeerConnection, mechanism: string, address:
     body,
   )
   if (errorCode === ErrorCode.NONE) return
-  const offered = mechanisms.length === 0 ? 'It offers no SASL here.' : `It offers ${mechanisms.join(', ')}.`
+  const advice =
+    mechanisms.length === 0
+      ? 'It offers no SASL here. Connect without SASL'
+      : `It offers ${mechanisms.join(', ')}. Set \`sasl.mechanism\` to one of these`
   throw new AuthenticationError(
     ErrorCode.UNSUPPORTED_SASL_MECHANISM,
-    `the broker at ${address} refuses SASL ${mechanism}. ${offered} Set \`sasl.mechanism\` to one of these, or use another port.`,
+    `the broker at ${address} refuses SASL ${mechanism}. ${advice}, or use another port.`,
     { address, request: 'SaslHandshake' },
   )
 }
