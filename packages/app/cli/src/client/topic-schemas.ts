@@ -16,7 +16,9 @@ import {
   encodeJsonText,
   framed,
   headerName,
+  isProtobuf,
   type KnownSchema,
+  messageNamed,
   namedSchema,
   type PendingWrite,
   RegistryClient,
@@ -25,8 +27,8 @@ import {
   SchemaError,
 } from '@ottla/schema'
 import { hasPlausibleId } from '@ottla/schema/frame'
-import { columnTypesOf } from '../produce/column-types.ts'
-import type { ColumnType } from '../produce/csv-rows.ts'
+import { columnsOf } from '../produce/column-types.ts'
+import type { SchemaColumn } from '../produce/csv-rows.ts'
 import { namedRegistry } from './registry-address.ts'
 import { type RegistryOption, registryOf } from './registry-options.ts'
 
@@ -45,11 +47,18 @@ interface EncodingOptions extends RegistryOption {
   readonly dlqTopic?: string
 }
 
+interface Encoder {
+  readonly encode: Encode
+  readonly known: KnownSchema
+  readonly columns: TopicSchemas['columns']
+}
+
 export interface TopicSchemas {
   /** For example `orders-value`. */
   readonly subjects: readonly string[]
-  /** The CSV column types that the value schema prescribes. */
-  readonly columnTypes: ReadonlyMap<string, ColumnType>
+  /** The CSV columns that the value schema describes. */
+  readonly columns: ReadonlyMap<string, SchemaColumn>
+  readonly valueSchemaType?: string | undefined
   /** Throws CliError if a key or value does not match its schema. */
   encode(record: ProducerRecord): ProducerRecord | Promise<ProducerRecord>
 }
@@ -58,7 +67,7 @@ export interface TopicSchemas {
 export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOptions): Promise<TopicSchemas> {
   const registry = await registryFor(kafka, options)
   const encoders = new Map<KeyOrValue, Encode>()
-  let columnTypes: TopicSchemas['columnTypes'] = new Map()
+  let valueEncoder: Encoder | undefined
   if (registry === null) {
     const last = await lastRecord(kafka, topic)
     if (last !== null && hasSchemaId(last)) encoders.set('value', () => throwMissingRegistry(topic))
@@ -67,7 +76,7 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
       const encoder = await encoderOf(kafka, registry, topic, part, options)
       if (encoder === null) continue
       encoders.set(part, encoder.encode)
-      if (part === 'value') columnTypes = columnTypesOf(encoder.known)
+      if (part === 'value') valueEncoder = encoder
     }
   }
   const encodePart = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
@@ -81,7 +90,8 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
   }
   return {
     subjects: registry === null ? [] : Array.from(encoders.keys(), (part) => `${topic}-${part}`),
-    columnTypes,
+    columns: valueEncoder?.columns ?? new Map(),
+    valueSchemaType: valueEncoder?.known.schemaType,
     encode:
       encoders.size === 0
         ? (record) => record
@@ -113,7 +123,7 @@ async function encoderOf(
   topic: string,
   part: KeyOrValue,
   options: EncodingOptions,
-): Promise<{ readonly encode: Encode; readonly known: KnownSchema } | null> {
+): Promise<Encoder | null> {
   const named = part === 'value' ? options.message : undefined
   const dlqTopics = options.dlqTopic === undefined ? [] : [options.dlqTopic]
   const subject = `${topic}-${part}`
@@ -126,11 +136,15 @@ async function encoderOf(
     throw new CliError(`${error.message}, so the schema of ${topic} is unknown. ${RAW_FLAG_HINT}`, { cause: error })
   }
   const known = await registry.byId(id)
-  const isProtobuf = known.schemaType === 'PROTOBUF'
-  const message = isProtobuf ? (named ?? (await lastMessageType(kafka, registry, topic, part))) : undefined
+  const { schema } = known
+  const message = isProtobuf(schema) ? (named ?? (await lastMessageType(kafka, registry, topic, part))) : undefined
+  const root = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, message)?.message : null
+  // The encoder reports an unknown message.
+  const columns: Encoder['columns'] = root === undefined ? new Map() : columnsOf({ known, message: root })
   // With --raw, a secret would be sent as plain text.
   const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
-  const remedy = isProtobuf && part === 'value' ? `For another message of the file, add --message NAME. ${raw}` : raw
+  const remedy =
+    isProtobuf(schema) && part === 'value' ? `For another message of the file, add --message NAME. ${raw}` : raw
   let deadLetters: Producer | undefined
   const sendDeadLetter: RuleContext['sendDeadLetter'] = ({ topic: to, ...letter }) => {
     deadLetters ??= kafka.producer()
@@ -138,7 +152,9 @@ async function encoderOf(
   }
   const encode: Encode = async (text) => {
     try {
-      return await bytesToSend(registry, encodePrintedText(text, id, known, message), {
+      // A JSON Schema with `properties` but no `type` would accept an invalid object as a string.
+      const encodeText = columns.size > 0 && text.trimStart().startsWith('{') ? encodeJsonText : encodePrintedText
+      return await bytesToSend(registry, encodeText(text, id, known, message), {
         topic,
         part,
         sendDeadLetter,
@@ -154,7 +170,7 @@ async function encoderOf(
       throw new CliError(`the ${part} does not fit the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })
     }
   }
-  return { encode, known }
+  return { encode, known, columns }
 }
 
 /** Encodes text in the output format of `ottla consume`: JSON, except that a top-level string is unquoted. */

@@ -10,6 +10,7 @@ import { withTopicSuggestions } from '../client/suggest.ts'
 import type { TopicSchemas } from '../client/topic-schemas.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
+import { partitionNumber } from '../input/partition.ts'
 import { type FieldOptions, fieldReader } from '../produce/fields.ts'
 import { formatOfFile, INPUT_FORMATS, type InputFormat, type InputOptions, readRows } from '../produce/input.ts'
 import { inputError, type Row, withPosition } from '../produce/row.ts'
@@ -25,7 +26,7 @@ interface ProduceOptions extends ClusterOptions, InputOptions, FieldOptions {
   readonly keyDelimiter?: string
   readonly header: readonly string[]
   readonly topicConfig: readonly string[]
-  readonly partition?: string
+  readonly partition?: number
   readonly json?: boolean
   readonly tombstone?: boolean
   readonly compression: CompressionName
@@ -42,7 +43,7 @@ export function produce(command: Command): void {
     .option('-k, --key <key>', 'key for every record')
     .option('-K, --key-delimiter <text>', 'split each line into key and value at this text')
     .option('-H, --header <key=value>', 'header for every record; may be repeated', collect, [])
-    .option('-p, --partition <number>', 'partition for every record (default: partition by key)')
+    .option('-p, --partition <number>', 'partition for every record (default: partition by key)', partitionNumber)
     .option(
       '-c, --topic-config <key=value>',
       'create the topic with this config, or verify it if the topic exists; may be repeated',
@@ -168,20 +169,29 @@ async function send(
     options.raw === true
       ? NO_SCHEMAS
       : await (await import('../client/topic-schemas.ts')).schemasOf(kafka, topic, options)
-  if (options.topicConfig.length > 0)
-    await (await import('../produce/ensure-topic.ts')).ensureTopic(kafka, topic, configs)
-  const rows = readRows(file, format, { ...options, schemaTypes: schemas.columnTypes })
+  if (options.message !== undefined && schemas.valueSchemaType !== 'PROTOBUF')
+    throw inputError(
+      `--message requires a Protobuf schema in the subject ${topic}-value, and cannot be used with --raw`,
+    )
+  // With --json, the columns describe a whole record and not its value.
+  const rows = readRows(file, format, options.json === true ? options : { ...options, schemaColumns: schemas.columns })
   const skipped = options.skip ?? (file === '-' ? undefined : 0)
   const timestamps = new TimestampCheck(kafka, topic)
-  if (options.json === true || options.timestampField !== undefined) await timestamps.loadConfigs()
-  const encode = ({ text }: Row): ProducerRecord | Promise<ProducerRecord> => {
+  const prepareTopic = async (): Promise<void> => {
+    if (options.topicConfig.length > 0)
+      await (await import('../produce/ensure-topic.ts')).ensureTopic(kafka, topic, configs)
+    if (options.json === true || options.timestampField !== undefined) await timestamps.loadConfigs()
+  }
+  const encode = ({ text, value }: Row): ProducerRecord | Promise<ProducerRecord> => {
     const record = toRecord(text)
     if (typeof record.timestamp === 'number' && record.timestamp >= 0) timestamps.observe(record.timestamp)
-    return schemas.encode(record)
+    return schemas.encode(value === undefined ? record : { ...record, value })
   }
   const producer = kafka.producer({ compression: options.compression })
   try {
-    const sent = await withTopicSuggestions(kafka, () => sendAll(producer, topic, rows, encode, { skipped }))
+    const sent = await withTopicSuggestions(kafka, () =>
+      sendAll(producer, topic, rows, encode, { skipped, prepareTopic }),
+    )
     const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
     if (options.quiet !== true) note(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
   } finally {
@@ -209,7 +219,7 @@ async function preview(rows: AsyncIterable<Row>, toRecord: RecordParser): Promis
 }
 
 const PREVIEW_RECORDS = 5
-const NO_SCHEMAS: TopicSchemas = { subjects: [], columnTypes: new Map(), encode: (record) => record }
+const NO_SCHEMAS: TopicSchemas = { subjects: [], columns: new Map(), encode: (record) => record }
 
 /** Apache Kafka reports a topic as unknown while auto-creating it. */
 const TOPIC_CREATION_TIMEOUT_MS = 3000
@@ -220,7 +230,7 @@ function recordParser(options: ProduceOptions): RecordParser {
     throw inputError('specify only one of --key, --key-delimiter and --json')
   }
   const headers = Object.fromEntries(parseKeyValues('-H', options.header))
-  const partitionOverride = partition === undefined ? {} : { partition: Number(partition) }
+  const partitionOverride = partition === undefined ? {} : { partition }
   if (json === true) {
     return (line) => {
       const record = recordFromJson(line)

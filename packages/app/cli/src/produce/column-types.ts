@@ -1,24 +1,56 @@
-import { type Avro, isAvro, type KnownSchema } from '@ottla/schema'
-import type { ColumnType } from './csv-rows.ts'
+import { type Framed, isJson, LABEL } from '@ottla/schema'
+import { ENUM } from '@ottla/schema/connect-schema'
+import { type DataType, fromSchema, requiredProperties } from '@ottla/schema/type-mapping'
+import type { ColumnType, SchemaColumn } from './csv-rows.ts'
 
-const COLUMN_TYPES: Partial<Record<Avro['kind'], ColumnType>> = {
+type SchemaRoot = Pick<Framed, 'known' | 'message'>
+
+const MAX_TYPES = 100_000
+const COLUMN_TYPES: Partial<Record<DataType['kind'], ColumnType>> = {
   string: 'string',
-  enum: 'string',
   boolean: 'boolean',
-  int: 'number',
-  long: 'number',
+  int8: 'number',
+  int16: 'number',
+  int32: 'number',
+  int64: 'number',
   float: 'number',
   double: 'number',
 }
 
-/** The CSV column types of an Avro record's scalar fields, nullable or not. Empty for other schemas. */
-export function columnTypesOf({ schema }: KnownSchema): ReadonlyMap<string, ColumnType> {
-  const types = new Map<string, ColumnType>()
-  if (!isAvro(schema) || schema.type.kind !== 'record') return types
-  for (const { name, type } of schema.type.fields) {
-    const branches = type.kind === 'union' ? type.branches.filter(({ kind }) => kind !== 'null') : [type]
-    const columnType = branches.length === 1 ? COLUMN_TYPES[branches[0]!.kind] : undefined
-    if (columnType !== undefined) types.set(name, columnType)
+/** The CSV columns for the top-level fields of a record, message or object. Empty for other schemas. */
+export function columnsOf(root: SchemaRoot): ReadonlyMap<string, SchemaColumn> {
+  const columns = new Map<string, SchemaColumn>()
+  const struct = dataTypeOf(root)
+  if (struct?.kind !== 'struct') return columns
+  const { schemaType } = root.known
+  const required = requiredFields(root)
+  for (const { name, type } of struct.fields) {
+    columns.set(name, {
+      type: isEnum(type, schemaType) ? 'enum' : COLUMN_TYPES[type.kind],
+      // Avro has no absent fields: an omitted one would take its default instead of null.
+      omitsEmpty: schemaType !== 'AVRO' && type.annotations?.optional === true && !required.has(name),
+    })
   }
-  return types
+  return columns
+}
+
+/** Returns null if the schema is too large to expand. Its encoder still checks the inferred values. */
+function dataTypeOf(root: SchemaRoot): DataType | null {
+  try {
+    return fromSchema(root, MAX_TYPES)
+  } catch (error) {
+    if (error instanceof RangeError) return null
+    throw error
+  }
+}
+
+function requiredFields({ known: { schema }, message }: SchemaRoot): ReadonlySet<unknown> {
+  if (isJson(schema)) return requiredProperties(schema.document)
+  return new Set(message?.field.filter(({ label }) => label === LABEL.required).map(({ name }) => name))
+}
+
+/** The type mapping represents an enum as an annotated string. */
+function isEnum({ kind, annotations }: DataType, schemaType: string): boolean {
+  if (schemaType === 'PROTOBUF') return kind === 'string' && annotations?.name !== undefined
+  return schemaType === 'AVRO' && annotations?.parameters?.[ENUM] !== undefined
 }

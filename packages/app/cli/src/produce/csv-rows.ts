@@ -10,22 +10,32 @@ const MAX_COLUMNS = 100_000
 const SYNTAX = {
   number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d{1,2})?$/,
   boolean: /^(?:true|false)$/i,
+  // Protobuf accepts an enum's number as well as its name.
+  enum: /^-?(?:0|[1-9]\d*)$/,
 } as const
 
-export type ColumnType = 'number' | 'boolean' | 'string'
+export type ColumnType = 'number' | 'boolean' | 'enum' | 'string'
+
+export interface SchemaColumn {
+  /** Undefined if the field has no single scalar type. */
+  readonly type: ColumnType | undefined
+  /** Whether an empty cell leaves the field out of the value. */
+  readonly omitsEmpty: boolean
+}
 
 export interface CsvOptions {
   /** Exempt from type inference. `*` stands for all columns, and disables the read-ahead. */
   readonly stringColumn: readonly string[]
   readonly literalQuotes?: boolean
-  /** The types that the topic's schema prescribes, by column name. */
-  readonly schemaTypes?: ReadonlyMap<string, ColumnType>
+  /** The columns that the topic's schema describes, by name. */
+  readonly schemaColumns?: ReadonlyMap<string, SchemaColumn>
 }
 
 interface Column {
   readonly name: string
   readonly type: ColumnType
   readonly isInferred: boolean
+  readonly omitsEmpty: boolean
 }
 
 interface ParsedRow {
@@ -38,7 +48,7 @@ interface ParsedRow {
 export async function* csvRows(
   chunks: AsyncIterable<string>,
   delimiter: string,
-  { stringColumn: stringColumns, literalQuotes = false, schemaTypes }: CsvOptions,
+  { stringColumn: stringColumns, literalQuotes = false, schemaColumns }: CsvOptions,
 ): AsyncGenerator<Row> {
   if (delimiter === '') throw inputError('--delimiter must not be empty')
   const rows = parseRows(chunks, delimiter, literalQuotes)
@@ -47,15 +57,15 @@ export async function* csvRows(
     if (header.done === true) return
     const names = header.value.record
     checkHeader(names, stringColumns)
-    const declared = names.map((name) =>
-      stringColumns.includes('*') || stringColumns.includes(name) ? 'string' : schemaTypes?.get(name),
-    )
+    const isText = (name: string): boolean => stringColumns.includes('*') || stringColumns.includes(name)
+    const declared = names.map((name) => (isText(name) ? 'string' : schemaColumns?.get(name)?.type))
     const sample = declared.includes(undefined) ? await readSample(rows) : []
     const columns = names.map(
       (name, index): Column => ({
         name,
         type: declared[index] ?? inferType(sample.map(({ record }) => record[index]!)),
         isInferred: declared[index] === undefined,
+        omitsEmpty: !isText(name) && schemaColumns?.get(name)?.omitsEmpty === true,
       }),
     )
     for (const row of sample.splice(0)) yield toJson(row, columns)
@@ -133,7 +143,9 @@ function toJson({ record, line }: ParsedRow, columns: readonly Column[]): Row {
   const members = columns.map(
     (column, index) => `${JSON.stringify(column.name)}:${cellToJson(record[index]!, column, line)}`,
   )
-  return { line, text: `{${members.join(',')}}` }
+  const text = `{${members.join(',')}}`
+  const present = members.filter((_, index) => record[index] !== '' || !columns[index]!.omitsEmpty)
+  return present.length === members.length ? { line, text } : { line, text, value: `{${present.join(',')}}` }
 }
 
 /** Numbers are copied as text, so they keep all their digits. */

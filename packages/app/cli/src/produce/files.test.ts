@@ -11,6 +11,7 @@ import { output, type Ran, run } from '../commands.test-support.ts'
 const server = await startKafka({ registry: true })
 const dir = mkdtempSync(join(tmpdir(), 'ottla-files-'))
 const brokers = ['-b', server.bootstrapServers]
+const registry = `--registry=${server.registryUrl}`
 let topic = 't'
 
 beforeEach(() => void (topic += 't'))
@@ -24,7 +25,17 @@ function load(name: string, content: string | Buffer, ...args: string[]): Promis
   return run('produce', topic, join(dir, name), '-p', '0', ...brokers, ...args)
 }
 
-const stored = (format = '%v'): Promise<string> => output('consume', topic, '-e', '-f', `${format};`, ...brokers)
+const stored = (format = '%v'): Promise<string> =>
+  output('consume', topic, '-e', '-f', `${format};`, registry, ...brokers)
+
+async function register(schemaType: string, schema: string | object): Promise<void> {
+  const response = await fetch(`${server.registryUrl}/subjects/${topic}-value/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ schemaType, schema: typeof schema === 'string' ? schema : JSON.stringify(schema) }),
+  })
+  expect(response.status).toBe(200)
+}
 
 it.each([
   [
@@ -143,17 +154,81 @@ it("takes CSV column types from the topic's Avro schema", async () => {
     { name: 'zip', type: 'string' },
     { name: 'tip', type: ['null', 'double'] },
   ]
-  await fetch(`${server.registryUrl}/subjects/${topic}-value/versions`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ schema: JSON.stringify({ type: 'record', name: 'Ride', fields }) }),
-  })
-  const registry = `--registry=${server.registryUrl}`
+  await register('AVRO', { type: 'record', name: 'Ride', fields })
   const { err } = await load('a.csv', 'id,zip,tip\n9007199254740993,10001,\nN/A,10002,', registry)
   expect(err).toMatch(/sent 1 record.*line 3: .*id is "N\/A"/s)
   expect(await output('consume', topic, '-e', '-f', '%v', registry, ...brokers)).toBe(
     '{"id":9007199254740993,"zip":"10001","tip":null}',
   )
+})
+
+it('reads an empty cell of an Avro enum as null', async () => {
+  const fields = [
+    { name: 'size', type: ['null', { type: 'enum', name: 'Size', symbols: ['S'] }] },
+    { name: 'note', type: 'string' },
+  ]
+  await register('AVRO', { type: 'record', name: 'Shirt', fields })
+  await load('a.csv', 'size,note\nS,1\n,', registry)
+  expect(await stored()).toBe('{"size":"S","note":"1"};{"size":null,"note":""};')
+})
+
+it('takes CSV column types from a JSON Schema', async () => {
+  const text = { type: 'string' }
+  const properties = {
+    id: { type: 'integer' },
+    zip: text,
+    code: text,
+    ok: { type: 'boolean' },
+    tip: { type: ['number', 'null'] },
+    size: { enum: ['1', '2'] },
+  }
+  const ride = { type: 'object', properties, required: ['code', 'tip'] }
+  await register('JSON', { $ref: '#/definitions/ride', definitions: { ride } })
+  const csv = 'id,zip,code,ok,tip,size\n9007199254740993,00123,42,TRUE,1.5,1\n,,,,,'
+  expect((await load('a.csv', csv, registry, '--key-field', 'id')).err).toContain('sent 2 records')
+  expect(await stored()).toBe(
+    '{"id":9007199254740993,"zip":"00123","code":"42","ok":true,"tip":1.5,"size":"1"};{"code":"","tip":null};',
+  )
+})
+
+it('does not send an invalid row as a string if the JSON Schema lacks "type"', async () => {
+  await register('JSON', { properties: { id: { type: 'integer' } } })
+  expect((await load('a.csv', 'id\nN/A', registry)).err).toContain('line 2: the value does not fit')
+})
+
+it('takes CSV column types from the selected Protobuf message', async () => {
+  await register(
+    'PROTOBUF',
+    `syntax = "proto3";
+    enum Size { S = 0; M = 1; }
+    message Other { int32 code = 1; }
+    message Ride { int64 id = 1; optional bool ok = 2; Size size = 3; oneof place { string zip = 4; string code = 5; } }`,
+  )
+  const csv = 'id,ok,size,zip,code\n9007199254740993,TRUE,M,00123,\n-1,false,1,,42\n,,,,'
+  expect((await load('a.csv', csv, registry, '--message', 'Ride')).err).toContain('sent 3 records')
+  expect(await stored()).toBe(
+    '{"id":9007199254740993,"ok":true,"size":"M","zip":"00123"};{"id":-1,"ok":false,"size":"M","code":"42"};{"id":0,"size":"S"};',
+  )
+})
+
+it.each([
+  ['missing.csv', 'does not exist'],
+  ['ids.csv --key-field name', '"name" is missing'],
+  ['ids.csv --skip 5', 'exceeds'],
+  ['ids.csv -p x', 'Partitions are numbered'],
+  ['ids.csv', 'does not fit the schema'],
+])('creates no topic for the invalid input %s', async (command, message) => {
+  await register('AVRO', { type: 'int' })
+  writeFileSync(join(dir, 'ids.csv'), 'id\n1')
+  const [file, ...args] = command.split(' ')
+  const { err } = await run('produce', topic, join(dir, file!), ...args, '-c', 'retention.ms=-1', registry, ...brokers)
+  expect(await run('topic', 'describe', topic, ...brokers)).toMatchObject({ code: 3 })
+  expect(err).toContain(message)
+})
+
+it('creates the topic for an empty input', async () => {
+  await load('a.txt', '', '-c', 'retention.ms=-1')
+  expect(await run('topic', 'describe', topic, ...brokers)).toMatchObject({ code: 0 })
 })
 
 it('names a row that the broker rejects', async () => {

@@ -15,6 +15,8 @@ export interface Position {
 export interface Row extends Position {
   /** JSON, unless the input consists of plain lines. */
   readonly text: string
+  /** The record's value, if it omits fields of `text`. The key and timestamp are still read from `text`. */
+  readonly value?: string
 }
 
 export function formatPosition({ line, element }: Position): string {

@@ -11,6 +11,8 @@ interface SendOptions {
   readonly maxInFlight?: number
   /** The value of `--skip`, if the input can be read again with that option. */
   readonly skipped?: number | undefined
+  /** Runs once the first row has proved valid, or the input empty, so that unusable input has no side effects. */
+  readonly prepareTopic?: () => Promise<void>
 }
 
 /** Sends one record per row, and resolves to their number. Stops at the first failure, and reports what was stored. */
@@ -19,7 +21,7 @@ export async function sendAll(
   topic: string,
   rows: AsyncIterable<Row>,
   toRecord: (row: Row) => ProducerRecord | Promise<ProducerRecord>,
-  { maxInFlight = MAX_IN_FLIGHT_RECORDS, skipped }: SendOptions,
+  { maxInFlight = MAX_IN_FLIGHT_RECORDS, skipped, prepareTopic }: SendOptions,
 ): Promise<number> {
   const failures: { readonly row: Row; readonly error: unknown }[] = []
   const inFlight: Promise<unknown>[] = []
@@ -28,6 +30,7 @@ export async function sendAll(
   let inputFailure: unknown
   const failed = new AbortController()
   const sendRows = async (): Promise<void> => {
+    let isFirstRow = true
     for await (const row of rows) {
       let record: ProducerRecord
       try {
@@ -35,6 +38,8 @@ export async function sendAll(
       } catch (error) {
         throw withPosition(error, row)
       }
+      if (isFirstRow) await prepareTopic?.()
+      isFirstRow = false
       if (failed.signal.aborted) return
       inFlight.push(
         producer.send(topic, record).then(
@@ -52,6 +57,7 @@ export async function sendAll(
         inFlightLength = 0
       }
     }
+    if (isFirstRow) await prepareTopic?.()
   }
   try {
     // A pipe or terminal may stay idle indefinitely, so a failure must not wait for the next row.

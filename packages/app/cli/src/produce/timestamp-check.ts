@@ -24,6 +24,7 @@ export class TimestampCheck {
         .admin()
         .configs.describe([{ type: 'topic', name: this.#topic }], { keys: KEYS, totalTimeoutMs: DESCRIBE_TIMEOUT_MS })
       this.#configs = new Map(described!.entries.map(({ name, value }) => [name, value]))
+      if (this.#oldestTimestamp !== Infinity) this.#warn()
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
     }
@@ -39,7 +40,6 @@ export class TimestampCheck {
   async finish(): Promise<void> {
     if (this.#configs !== null || this.#oldestTimestamp === Infinity) return
     await this.loadConfigs()
-    this.#warn()
   }
 
   #warn(): void {
