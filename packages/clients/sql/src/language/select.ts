@@ -38,7 +38,7 @@ export function select(cursor: Cursor): Select {
       isStar(one) ? cursor.fail('a list of columns', 'select distinct region') : one.expression,
     )
   }
-  const aliases = aliasLookups(items)
+  const aliases = { groupBy: groupByAliases(items), orderBy: orderByAliases(items) }
   const groupBy = clauses.groupBy.map((one) => resolveSelectItem(one, items, aliases.groupBy))
   const orderBy = clauses.orderBy.map((one) => ({
     ...one,
@@ -61,18 +61,38 @@ function resolveSelectItem(expression: Expression, items: Select['items'], findA
 
 type AliasLookup = (column: Extract<Expression, { type: 'column' }>) => Expression | undefined
 
-/** `order by` ignores case, as column names do. `group by` does not, so that stored queries keep their keys. */
-function aliasLookups(items: Select['items']): Record<'groupBy' | 'orderBy', AliasLookup> {
+/** Matches case exactly, so that stored queries keep their keys. */
+function groupByAliases(items: Select['items']): AliasLookup {
   const aliases = items.flatMap((one) =>
     isStar(one) || one.name === null ? [] : [[one.name.text, one.expression] as const],
   )
-  const exact = new Map(aliases)
-  const upperCase = new Map(aliases.map(([name, value]) => [name.toUpperCase(), value]))
   const keys = new Map(aliases.filter(([name, value]) => !referencesColumn(value, name)).reverse())
-  return {
-    groupBy: ({ text }) => keys.get(text),
-    orderBy: ({ path }) => (path.length > 1 ? undefined : (exact.get(path[0]) ?? upperCase.get(path[0].toUpperCase()))),
+  return ({ text }) => keys.get(text)
+}
+
+/** Ignores case, as column names do. Among result columns that differ only in case, the same spelling wins. */
+function orderByAliases(items: Select['items']): AliasLookup {
+  // A column without an alias maps to undefined, which leaves its name to the sources.
+  const quoted = new Map<string, Expression | undefined>()
+  const unquoted = new Map<string, Expression | undefined>()
+  for (const item of items) {
+    if (isStar(item)) continue
+    const { name, expression } = item
+    if (name !== null) (name.isQuoted ? quoted : unquoted).set(name.text, expression)
+    else if (expression.type === 'column' && expression.path.length === 1)
+      (isQuoted(expression) ? quoted : unquoted).set(expression.path[0], undefined)
   }
+  const upperCase = new Map([...quoted, ...unquoted].map(([name, value]) => [name.toUpperCase(), value]))
+  return (column) => {
+    if (column.path.length > 1) return undefined
+    const [name] = column.path
+    const exact = (isQuoted(column) ? [quoted, unquoted] : [unquoted, quoted]).find((names) => names.has(name))
+    return exact === undefined ? upperCase.get(name.toUpperCase()) : exact.get(name)
+  }
+}
+
+function isQuoted({ text }: Expression): boolean {
+  return /[`"]/.test(text)
 }
 
 /** In `select id as key, as_value(id) as id ... group by id`, `id` refers to the source column. */
