@@ -75,10 +75,10 @@ export class ResultTable {
     return results.slice(0, limit ?? undefined).map(({ row }) => row!)
   }
 
-  /** All rows, from the oldest window to the latest. */
+  /** All rows, by the end of their window, because an active session may have started long ago. */
   rowsByWindow(): JsonObject[] {
-    const startOf = ({ window }: Result): number => window?.start ?? 0
-    return [...this.#results.values()].sort((one, other) => startOf(one) - startOf(other)).map(({ row }) => row!)
+    const endOf = ({ window }: Result): number => window?.end ?? 0
+    return [...this.#results.values()].sort((one, other) => endOf(one) - endOf(other)).map(({ row }) => row!)
   }
 }
 

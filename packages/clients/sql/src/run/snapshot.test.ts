@@ -18,3 +18,14 @@ it.each([
   await outcome.query.run({ add: async () => {}, caughtUp: async () => {} }, new AbortController().signal)
   expect(outcome.query.snapshot(2)).toMatchObject({ part, total: 3, rows: expected.map((N) => ({ N })) })
 })
+
+it('keeps a long session in a live view while it is active', async () => {
+  const { kafka, script } = await startScript({ raw: 1 })
+  const visits = ['long', 'brief', 'long'].map((k, at) => ({ timestamp: at * 1000, value: JSON.stringify({ k }) }))
+  await kafka.producer().sendBatch('raw', visits)
+  const select = 'select k, count(*) from raw window session (1 minute) group by k emit changes'
+  const outcome = await script.execute(parse(select), { exit: true })
+  if (outcome.type !== 'query') throw new Error('expected a query')
+  await outcome.query.run({ add: async () => {}, caughtUp: async () => {} }, new AbortController().signal)
+  expect(outcome.query.snapshot(1)).toMatchObject({ total: 2, rows: [{ k: 'long' }] })
+})
