@@ -107,7 +107,7 @@ export function projection<Input>(
   })
   return {
     columns: all.map(({ name, type }) => ({ name, type, role: keyNames.includes(name) ? 'key' : 'value' })),
-    timeKinds: new Map(all.map(({ name, time = timeKindOfName(name) }) => [name, time])),
+    timeKinds: new Map(all.map(({ name, time }) => [name, time ?? timeKindOfName(name)])),
     keyNames,
     row: (input, key) => {
       const row = {}
@@ -198,6 +198,7 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
         identity: columnIdentity(sourceIndex, name),
         at,
         text: name,
+        time: timeKindOfName(name),
       }
     })
   })

@@ -7,9 +7,9 @@ export type TimeKind = 'window' | 'record'
 /** Aggregates that return one of their inputs. */
 const SELECTORS = new Set(['min', 'max', 'earliest_by_offset', 'latest_by_offset'])
 
-/** Also accepts the prefix that a join adds, and the names that derived tables conventionally use. */
+/** Also accepts the names that derived sources use, such as `window_start` and the `O_ROWTIME` of a join. */
 export function timeKindOfName(name: string): TimeKind | null {
-  if (/(?:^|_)window_?(?:start|end)$/i.test(name)) return 'window'
+  if (/^window_?(?:start|end)$/i.test(name)) return 'window'
   return /(?:^|_)rowtime$/i.test(name) ? 'record' : null
 }
 
