@@ -86,3 +86,16 @@ it.each(['table', 'whole'] as const)('does not connect groups by their latest ti
   const groups = withValueColumn(result(['region', 'latest'], ['EU', DAYS[0], 1], ['US', DAYS[1], 50]), 'latest')
   expect(chartOf({ ...groups, kind }, 'n')).toMatchObject({ bars: [{ label: 'EU' }, { label: 'US' }] })
 })
+
+it('does not connect groups by their latest time if their key is not selected', () => {
+  const groups = result(['name', 'ROWTIME'], ['EU', 10, 1], ['US', 20, 50])
+  const withoutKey = withValueColumn(withValueColumn(groups, 'name'), 'ROWTIME')
+  expect(chartOf(withoutKey, 'n')).toMatchObject({ bars: [{ label: 'EU' }, { label: 'US' }] })
+})
+
+it('interrupts the line of a changelog where its row is deleted', () => {
+  const changes = result(['id', '_deleted'], ['a', null, 1], ['a', 'true', 3], ['a', null, 3])
+  expect(chartOf({ ...withValueColumn(changes, '_deleted'), kind: 'newest' }, 'n')).toMatchObject({
+    series: [{ name: 'a', values: [3, null, 1], breaks: new Set([2]) }],
+  })
+})

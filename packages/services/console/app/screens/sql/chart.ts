@@ -30,6 +30,10 @@ interface Series {
   readonly breaks: ReadonlySet<number>
 }
 
+interface TimeColumn extends SqlColumn {
+  readonly times: readonly number[]
+}
+
 interface Point {
   readonly label: string
   readonly x: number
@@ -50,9 +54,12 @@ export function measuresOf({ columns }: SqlResult): string[] {
 export function chartOf(result: SqlResult, measure: string): BarChart | LineChart {
   const { columns, rows, kind, isTable, total } = result
   const measureIndex = columns.findIndex(({ name }) => name === measure)
+  // In a changelog, a deletion repeats the last values of its row.
+  const deletedIndex = isTable && kind === 'newest' ? columns.findIndex(({ name }) => name === '_deleted') : -1
   const axis = findTimeColumn(result)
   const dimensions = columns.filter(
-    ({ name, isNumber, isKey, time }) => (isKey || !isNumber) && name !== axis?.name && time !== 'window',
+    ({ name, isNumber, isKey, time }, index) =>
+      (isKey || !isNumber) && index !== deletedIndex && name !== axis?.name && time !== 'window',
   )
   const keys = dimensions.filter(({ isKey }) => isKey)
   const labelIndexes = (keys.length > 0 ? keys : dimensions).map((column) => columns.indexOf(column))
@@ -61,12 +68,11 @@ export function chartOf(result: SqlResult, measure: string): BarChart | LineChar
     return {
       label: labelIndexes.map((column) => row[column] ?? 'null').join(', '),
       x: axis?.times[index] ?? total - index,
-      value: Number.isFinite(value) ? value : null,
+      value: Number.isFinite(value) && row[deletedIndex] !== 'true' ? value : null,
     }
   })
   const groupCount = new Set(points.map(({ label }) => label)).size
-  const comparesGroups = axis === null || (groupCount > 1 && new Set(axis.times).size === 1)
-  if (kind !== 'newest' && comparesGroups) {
+  if (kind !== 'newest' && comparesGroups(result, axis, groupCount)) {
     const bars = (kind === 'windows' ? points.slice(-MAX_BARS) : points.slice(0, MAX_BARS)).map(
       ({ label, value }, index) => ({
         label: labelIndexes.length === 0 ? `Row ${index + 1}` : label,
@@ -92,8 +98,15 @@ export function chartOf(result: SqlResult, measure: string): BarChart | LineChar
   }
 }
 
+function comparesGroups({ isTable, rows }: SqlResult, axis: TimeColumn | null, groupCount: number): boolean {
+  if (axis === null) return true
+  // Unique labels stand in for a key that the query does not select.
+  const hasRowPerGroup = isTable && axis.time === 'record' && !axis.isKey && groupCount === rows.length
+  return groupCount > 1 && (hasRowPerGroup || new Set(axis.times).size === 1)
+}
+
 /** Prefers a window bound. The time of a null cell is NaN. */
-function findTimeColumn(result: SqlResult): (SqlColumn & { times: number[] }) | null {
+function findTimeColumn(result: SqlResult): TimeColumn | null {
   const { columns, rows } = result
   const isSummary = summarizesGroups(result)
   const candidates = columns.flatMap((column, at) => {
