@@ -51,8 +51,8 @@ export interface SqlResult {
   /** Also counts the rows that are left out. */
   readonly total: number
   /**
-   * `first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: the first rows of a live table.
-   * `windows`: the latest windows of a live table.
+   * `first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: the first rows of a live
+   * table. `windows`: the latest windows of a live table.
    */
   readonly kind: 'whole' | 'first' | 'newest' | 'table' | 'windows'
   /** True if the query computes one row per key or window, rather than a list of events. */
