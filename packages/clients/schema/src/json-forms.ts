@@ -1,12 +1,12 @@
 /** JSON has no bytes and no NaN. The encoders also take these values in the form that `readableText` gives them. */
-import { Decimal, fitsNumber } from '@ottla/base'
+import { Decimal, fitsNumber, isBase64 } from '@ottla/base'
 import { isPlainObject } from './plain-object.ts'
 
 /** Takes bytes, or `{ base64: 'AP8=' }`. Returns null for other values. */
 export function bytesOf(value: unknown): Uint8Array | null {
   if (value instanceof Uint8Array) return value
   if (!isPlainObject(value) || typeof value['base64'] !== 'string' || Object.keys(value).length > 1) return null
-  return Buffer.from(value['base64'], 'base64')
+  return isBase64(value['base64']) ? Buffer.from(value['base64'], 'base64') : null
 }
 
 /** The value for a float or a double. null if it is no number, too large, or a bigint that would lose precision. */

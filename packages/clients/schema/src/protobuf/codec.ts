@@ -62,8 +62,11 @@ function writeMessage(
     )
   for (const field of sortedFields.get(message)!) {
     const given = Object.hasOwn(fields, field.name) ? fields[field.name] : undefined
-    if (given === undefined || given === null) continue
     const at = path === '' ? field.name : `${path}.${field.name}`
+    if (given === undefined || given === null) {
+      if (field.label === LABEL.required) throw new MismatchError(at, 'is missing, but the schema requires it', false)
+      continue
+    }
     const oneof = oneofOf(message, field)
     if (oneof !== null) {
       const other = setOneofs.get(oneof)

@@ -1,3 +1,4 @@
+import { isBase64 } from '@ottla/base'
 import { type ProducerRecord, partial } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
@@ -195,8 +196,7 @@ function recordOf(body: Body, value: string | null, number: number, now: number)
   }
 }
 
-/** Node silently skips invalid base64 characters, which would corrupt the record. */
 function fromBase64(field: string, text: string): Buffer {
-  if (/^[\w+/-]*={0,2}$/.test(text.replace(/\s/g, ''))) return Buffer.from(text, 'base64')
+  if (isBase64(text)) return Buffer.from(text, 'base64')
   throw invalid(`\`${field}\` is not base64`)
 }
