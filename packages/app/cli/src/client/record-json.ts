@@ -1,6 +1,6 @@
 /** Records as lines of JSON. `ottla consume --json` writes them, and `ottla produce --json` reads them. */
 import { isUtf8 } from 'node:buffer'
-import { type KeyWindow, parseJson, stringifyJson } from '@ottla/base'
+import { isBase64, type KeyWindow, parseJson, stringifyJson } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { WindowedRecord } from './key-windows.ts'
@@ -77,5 +77,7 @@ function headersFromJson(list: unknown): Record<string, (string | Buffer | null)
 function fromJson(value: unknown): string | Buffer | null {
   if (value === null || typeof value === 'string') return value
   const { base64 } = value as { readonly base64?: unknown }
-  return typeof base64 === 'string' ? Buffer.from(base64, 'base64') : stringifyJson(value)
+  if (typeof base64 !== 'string') return stringifyJson(value)
+  if (!isBase64(base64)) throw new CliError('the text of a "base64" field is not base64', { exitCode: 2 })
+  return Buffer.from(base64, 'base64')
 }

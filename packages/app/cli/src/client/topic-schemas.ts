@@ -27,7 +27,7 @@ import {
   SchemaError,
 } from '@ottla/schema'
 import { hasPlausibleId } from '@ottla/schema/frame'
-import { columnsOf } from '../produce/column-types.ts'
+import { columnsOf, isStringSchema } from '../produce/column-types.ts'
 import type { SchemaColumn } from '../produce/csv-rows.ts'
 import { namedRegistry } from './registry-address.ts'
 import { type RegistryOption, registryOf } from './registry-options.ts'
@@ -43,6 +43,8 @@ const RAW_FLAG_HINT = 'To send the bytes as they are, add --raw'
 
 interface EncodingOptions extends RegistryOption {
   readonly json?: boolean
+  /** Whether the input format guarantees that values are JSON, so that top-level strings are quoted. */
+  readonly hasJsonValues: boolean
   readonly message?: string
   readonly dlqTopic?: string
 }
@@ -141,6 +143,8 @@ async function encoderOf(
   const root = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, message)?.message : null
   // The encoder reports an unknown message.
   const columns: Encoder['columns'] = root === undefined ? new Map() : columnsOf({ known, message: root })
+  const isString = root !== undefined && isStringSchema({ known, message: root })
+  const isAlwaysJson = part === 'value' && options.hasJsonValues
   // With --raw, a secret would be sent as plain text.
   const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
   const remedy =
@@ -152,8 +156,9 @@ async function encoderOf(
   }
   const encode: Encode = async (text) => {
     try {
-      // A JSON Schema with `properties` but no `type` would accept an invalid object as a string.
-      const encodeText = columns.size > 0 && text.trimStart().startsWith('{') ? encodeJsonText : encodePrintedText
+      // A union, or a JSON Schema without `type`, would accept an invalid object as a string.
+      const isJson = text.trimStart().startsWith('{') ? !isString : isAlwaysJson
+      const encodeText = isJson ? encodeJsonText : encodePrintedText
       return await bytesToSend(registry, encodeText(text, id, known, message), {
         topic,
         part,

@@ -165,10 +165,11 @@ async function send(
   toRecord: RecordParser,
   options: ProduceOptions,
 ): Promise<void> {
+  const hasJsonValues = format !== 'lines' && options.json !== true
   const schemas =
     options.raw === true
       ? NO_SCHEMAS
-      : await (await import('../client/topic-schemas.ts')).schemasOf(kafka, topic, options)
+      : await (await import('../client/topic-schemas.ts')).schemasOf(kafka, topic, { ...options, hasJsonValues })
   if (options.message !== undefined && schemas.valueSchemaType !== 'PROTOBUF')
     throw inputError(
       `--message requires a Protobuf schema in the subject ${topic}-value, and cannot be used with --raw`,

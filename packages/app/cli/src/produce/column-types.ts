@@ -25,13 +25,28 @@ export function columnsOf(root: SchemaRoot): ReadonlyMap<string, SchemaColumn> {
   const { schemaType } = root.known
   const required = requiredFields(root)
   for (const { name, type } of struct.fields) {
+    const isOptional = type.annotations?.optional === true && !required.has(name)
     columns.set(name, {
-      type: isEnum(type, schemaType) ? 'enum' : COLUMN_TYPES[type.kind],
-      // Avro has no absent fields: an omitted one would take its default instead of null.
-      omitsEmpty: schemaType !== 'AVRO' && type.annotations?.optional === true && !required.has(name),
+      type: columnTypeOf(type, schemaType),
+      whenEmpty: isOptional ? emptyCellOf(type, schemaType) : undefined,
     })
   }
   return columns
+}
+
+export function isStringSchema(root: SchemaRoot): boolean {
+  return dataTypeOf(root)?.kind === 'string'
+}
+
+function columnTypeOf(type: DataType, schemaType: string): ColumnType | undefined {
+  if (isEnum(type, schemaType)) return 'enum'
+  return schemaType === 'AVRO' && type.logical?.kind === 'decimal' ? 'number' : COLUMN_TYPES[type.kind]
+}
+
+/** Avro has no absent fields: an omitted one would take its default instead of null. */
+function emptyCellOf({ kind }: DataType, schemaType: string): SchemaColumn['whenEmpty'] {
+  if (schemaType !== 'AVRO') return 'omit'
+  return kind === 'string' ? undefined : 'null'
 }
 
 /** Returns null if the schema is too large to expand. Its encoder still checks the inferred values. */

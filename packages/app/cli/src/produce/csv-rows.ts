@@ -8,7 +8,8 @@ const SAMPLE_ROWS = 20_000
 const SAMPLE_BYTES = 16 * 1024 * 1024
 const MAX_COLUMNS = 100_000
 const SYNTAX = {
-  number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d{1,2})?$/,
+  // A long exponent needs a sign, because 12e345 is more likely a hexadecimal id.
+  number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE](?:\d{1,2}|[+-]\d{1,3}))?$/,
   boolean: /^(?:true|false)$/i,
   // Protobuf accepts an enum's number as well as its name.
   enum: /^-?(?:0|[1-9]\d*)$/,
@@ -19,8 +20,8 @@ export type ColumnType = 'number' | 'boolean' | 'enum' | 'string'
 export interface SchemaColumn {
   /** Undefined if the field has no single scalar type. */
   readonly type: ColumnType | undefined
-  /** Whether an empty cell leaves the field out of the value. */
-  readonly omitsEmpty: boolean
+  /** What an empty cell does to the field. By default, it is an empty string in a string column, and otherwise null. */
+  readonly whenEmpty: 'omit' | 'null' | undefined
 }
 
 export interface CsvOptions {
@@ -35,7 +36,7 @@ interface Column {
   readonly name: string
   readonly type: ColumnType
   readonly isInferred: boolean
-  readonly omitsEmpty: boolean
+  readonly whenEmpty: SchemaColumn['whenEmpty']
 }
 
 interface ParsedRow {
@@ -65,7 +66,7 @@ export async function* csvRows(
         name,
         type: declared[index] ?? inferType(sample.map(({ record }) => record[index]!)),
         isInferred: declared[index] === undefined,
-        omitsEmpty: !isText(name) && schemaColumns?.get(name)?.omitsEmpty === true,
+        whenEmpty: isText(name) ? undefined : schemaColumns?.get(name)?.whenEmpty,
       }),
     )
     for (const row of sample.splice(0)) yield toJson(row, columns)
@@ -144,14 +145,14 @@ function toJson({ record, line }: ParsedRow, columns: readonly Column[]): Row {
     (column, index) => `${JSON.stringify(column.name)}:${cellToJson(record[index]!, column, line)}`,
   )
   const text = `{${members.join(',')}}`
-  const present = members.filter((_, index) => record[index] !== '' || !columns[index]!.omitsEmpty)
+  const present = members.filter((_, index) => record[index] !== '' || columns[index]!.whenEmpty !== 'omit')
   return present.length === members.length ? { line, text } : { line, text, value: `{${present.join(',')}}` }
 }
 
 /** Numbers are copied as text, so they keep all their digits. */
-function cellToJson(cell: string, { name, type, isInferred }: Column, line: number): string {
+function cellToJson(cell: string, { name, type, isInferred, whenEmpty }: Column, line: number): string {
+  if (cell === '' && (type !== 'string' || whenEmpty === 'null')) return 'null'
   if (type === 'string') return JSON.stringify(cell)
-  if (cell === '') return 'null'
   if (SYNTAX[type].test(cell)) return cell.toLowerCase()
   // The schema's encoder decides: it accepts NaN, for example, and keeps encrypted fields out of its errors.
   if (!isInferred) return JSON.stringify(cell)

@@ -191,9 +191,58 @@ it('takes CSV column types from a JSON Schema', async () => {
   )
 })
 
-it('does not send an invalid row as a string if the JSON Schema lacks "type"', async () => {
-  await register('JSON', { properties: { id: { type: 'integer' } } })
+it.each([
+  ['JSON', { properties: { id: { type: 'integer' } } }],
+  ['JSON', { anyOf: [{ required: ['name'] }, { required: ['email'] }] }],
+  ['AVRO', ['string', { type: 'record', name: 'Ride', fields: [{ name: 'id', type: 'int' }] }]],
+])('does not send an invalid object as a string: %s %j', async (schemaType, schema) => {
+  await register(schemaType, schema)
   expect((await load('a.csv', 'id\nN/A', registry)).err).toContain('line 2: the value does not fit')
+  expect((await load('a.txt', '{"id":"N/A"}', registry)).err).toContain('line 1: the value does not fit')
+})
+
+it('unquotes the strings of a JSON file, but not those of a text file', async () => {
+  await register('AVRO', { type: 'string' })
+  await load('a.json', '["a\\tb",{"id":1}]', registry)
+  await load('a.txt', '"c"', registry)
+  expect(await stored()).toBe('a\tb;{"id":1};"c";')
+})
+
+it('reports the invalid cell of a decimal column', async () => {
+  const type = { type: 'bytes', logicalType: 'decimal', precision: 30, scale: 2 }
+  await register('AVRO', { type: 'record', name: 'Ride', fields: [{ name: 'fare', type }] })
+  expect((await load('a.csv', 'fare\n12345678901234567890.12\nN/A', registry)).err).toMatch(/line 3: .*"N\/A"/)
+  expect(await stored()).toBe('{"fare":12345678901234567890.12};')
+})
+
+it('reads an entirely empty column of a nullable Avro field as null', async () => {
+  const fields = [
+    { name: 'photo', type: ['null', 'bytes'] },
+    { name: 'next', type: ['null', 'Ride'] },
+  ]
+  await register('AVRO', { type: 'record', name: 'Ride', fields })
+  expect((await load('a.csv', 'photo,next\n,', registry)).err).toContain('sent 1 record')
+  expect(await stored()).toBe('{"photo":null,"next":null};')
+})
+
+it('reads a three-digit exponent as a number only if it is signed', async () => {
+  await load('a.csv', 'p,hash\n1e-300,12e345')
+  expect(await stored()).toBe('{"p":1e-300,"hash":"12e345"};')
+})
+
+it('rejects an empty cell of a required Protobuf field', async () => {
+  await register('PROTOBUF', 'syntax = "proto2"; message Ride { required int32 id = 1; optional int32 tip = 2; }')
+  expect((await load('a.csv', 'id,tip\n0,\n,1', registry)).err).toMatch(/line 3: .*id is missing/)
+})
+
+it('rejects invalid base64 for a schema', async () => {
+  await register('AVRO', { type: 'bytes' })
+  const { err } = await load('a.txt', '{"base64":"AP8="}\n{"base64":"hello, world!"}', registry)
+  expect(err).toContain('line 2: the value does not fit')
+})
+
+it.each(['hello, world!', 'AP8=AP8=', 'AAAAA'])('rejects the invalid base64 %j with --json', async (base64) => {
+  expect((await load('a.txt', JSON.stringify({ value: { base64 } }), '--json')).err).toContain('is not base64')
 })
 
 it('takes CSV column types from the selected Protobuf message', async () => {
