@@ -181,17 +181,18 @@ async function send(
   const prepareTopic = async (): Promise<void> => {
     if (options.topicConfig.length > 0)
       await (await import('../produce/ensure-topic.ts')).ensureTopic(kafka, topic, configs)
-    if (options.json === true || options.timestampField !== undefined) await timestamps.loadConfigs()
+  }
+  const onStored = ({ timestamp }: ProducerRecord): void => {
+    if (typeof timestamp === 'number' && timestamp >= 0) timestamps.observe(timestamp)
   }
   const encode = ({ text, value }: Row): ProducerRecord | Promise<ProducerRecord> => {
     const record = toRecord(text)
-    if (typeof record.timestamp === 'number' && record.timestamp >= 0) timestamps.observe(record.timestamp)
     return schemas.encode(value === undefined ? record : { ...record, value })
   }
   const producer = kafka.producer({ compression: options.compression })
   try {
     const sent = await withTopicSuggestions(kafka, () =>
-      sendAll(producer, topic, rows, encode, { skipped, prepareTopic }),
+      sendAll(producer, topic, rows, encode, { skipped, prepareTopic, onStored }),
     )
     const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
     if (options.quiet !== true) note(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)

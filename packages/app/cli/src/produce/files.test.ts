@@ -306,6 +306,26 @@ it.each([
   expect(err.match(/warning:/g) ?? []).toHaveLength(count)
 })
 
+it('warns about the retention of an auto-created topic while the input is still open', async () => {
+  const input = new PassThrough()
+  using _stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as never)
+  input.write('{"at":"2001-01-01"}\n')
+  const running = run('produce', topic, '--timestamp-field', 'at', ...brokers)
+  try {
+    const stderr = vi.spyOn(process.stderr, 'write')
+    await expect.poll(() => stderr.mock.calls.join(), { timeout: 20_000 }).toContain('retains records')
+  } finally {
+    input.end()
+    await running
+  }
+})
+
+it('does not warn about retention if no record was stored', async () => {
+  await output('topic', 'create', topic, ...brokers)
+  const { err } = await load('a.csv', 'at\n2001-01-01', '--timestamp-field', 'at', '-c', 'retention.ms=-1')
+  expect(err).toMatch(/^ottla: \w+ already exists/)
+})
+
 it('creates the topic with --topic-config, but never alters an existing one', async () => {
   expect(await load('a.txt', 'a', '-c', 'retention.ms=1d')).toMatchObject({ code: 0 })
   expect(await load('a.txt', 'b', '-c', 'retention.ms=24h')).toMatchObject({ code: 0 })

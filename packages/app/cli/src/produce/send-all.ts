@@ -13,6 +13,7 @@ interface SendOptions {
   readonly skipped?: number | undefined
   /** Runs once the first row has proved valid, or the input empty, so that unusable input has no side effects. */
   readonly prepareTopic?: () => Promise<void>
+  readonly onStored?: (record: ProducerRecord) => void
 }
 
 /** Sends one record per row, and resolves to their number. Stops at the first failure, and reports what was stored. */
@@ -21,7 +22,7 @@ export async function sendAll(
   topic: string,
   rows: AsyncIterable<Row>,
   toRecord: (row: Row) => ProducerRecord | Promise<ProducerRecord>,
-  { maxInFlight = MAX_IN_FLIGHT_RECORDS, skipped, prepareTopic }: SendOptions,
+  { maxInFlight = MAX_IN_FLIGHT_RECORDS, skipped, prepareTopic, onStored }: SendOptions,
 ): Promise<number> {
   const failures: { readonly row: Row; readonly error: unknown }[] = []
   const inFlight: Promise<unknown>[] = []
@@ -43,7 +44,10 @@ export async function sendAll(
       if (failed.signal.aborted) return
       inFlight.push(
         producer.send(topic, record).then(
-          () => acknowledged++,
+          () => {
+            acknowledged++
+            onStored?.(record)
+          },
           (error: unknown) => {
             failures.push({ row, error })
             failed.abort()

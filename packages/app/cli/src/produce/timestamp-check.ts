@@ -9,6 +9,7 @@ export class TimestampCheck {
   readonly #kafka: Kafka
   readonly #topic: string
   #configs: ReadonlyMap<string, string | null> | null = null
+  #loading: Promise<void> | undefined
   #oldestTimestamp = Infinity
   #hasWarned = false
 
@@ -18,28 +19,32 @@ export class TimestampCheck {
   }
 
   /** Does nothing if the topic does not exist yet, or if the user may not read its configs. */
-  async loadConfigs(): Promise<void> {
+  async #loadConfigs(): Promise<void> {
     try {
       const [described] = await this.#kafka
         .admin()
         .configs.describe([{ type: 'topic', name: this.#topic }], { keys: KEYS, totalTimeoutMs: DESCRIBE_TIMEOUT_MS })
       this.#configs = new Map(described!.entries.map(({ name, value }) => [name, value]))
-      if (this.#oldestTimestamp !== Infinity) this.#warn()
+      this.#warn()
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
     }
   }
 
+  /** Call once the record is stored, because the first record may create the topic. */
   observe(timestamp: number): void {
     if (timestamp >= this.#oldestTimestamp) return
     this.#oldestTimestamp = timestamp
+    // `finish` tries again after a failure, and reports it.
+    this.#loading ??= this.#loadConfigs().catch(() => {})
     this.#warn()
   }
 
-  /** Covers a topic that the first record has created. */
+  /** Waits for the configs. Asks again if necessary, because not every broker knows a new topic at once. */
   async finish(): Promise<void> {
-    if (this.#configs !== null || this.#oldestTimestamp === Infinity) return
-    await this.loadConfigs()
+    if (this.#loading === undefined) return
+    await this.#loading
+    if (this.#configs === null) await this.#loadConfigs()
   }
 
   #warn(): void {
