@@ -106,7 +106,10 @@ test('single sign-on enables OAUTHBEARER, mounts the client secret, and routes b
   expect(renderChart({ config: { ...config, 'ottla.oauthbearer.denied.principals': 'User:etl' } })).toContain(
     `"${denied};User:etl"`,
   )
-  expect(renderChart()).not.toMatch(/OAUTHBEARER|name: oidc/)
+  expect(yaml).toMatch(/DENY_LOCAL_USERS\s+value: "true"/)
+  const optedOut = renderChart({ config: { ...config, 'ottla.oauthbearer.deny.local.users': false } })
+  expect(optedOut).not.toMatch(/DENY_LOCAL_USERS\s+value: "true"/)
+  expect(renderChart()).not.toMatch(/,OAUTHBEARER|name: oidc/)
   expect(() => renderChart({ config: issuer })).toThrow(/needs ottla.console.oidc.client.id/)
   expect(() => renderChart({ oidc })).toThrow(/needs ottla.console.oidc.issuer/)
 })

@@ -98,6 +98,10 @@ spec:
             # admin uses PLAIN, so the Secret is the only place of its password. Other users are in the cluster.
             - name: KAFKA_SASL_ENABLED_MECHANISMS
               value: SCRAM-SHA-512,PLAIN{{ if hasKey .Values.config "ottla.console.oidc.issuer" }},OAUTHBEARER{{ end }}
+            {{- if not (hasKey .Values.config "ottla.oauthbearer.deny.local.users") }}
+            - name: KAFKA_OTTLA_OAUTHBEARER_DENY_LOCAL_USERS
+              value: "true"
+            {{- end }}
             {{- if hasKey .Values.config "ottla.console.oidc.issuer" }}
             {{- $accounts := printf "User:admin;User:%s;User:ottla-registry;User:ottla-connect;User:ottla-sql;User:ottla-gateway" .Values.tls.subject }}
             # An account with one of these names at the identity provider must not inherit their permissions.

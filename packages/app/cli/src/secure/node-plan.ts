@@ -104,6 +104,8 @@ listener.name.clients.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.sec
 # Other users may do only what an ACL allows.
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:${admin};User:CN=${NODE_NAME}
+# If you enable OAUTHBEARER, its tokens cannot impersonate super users or users with a password.
+ottla.oauthbearer.deny.local.users=true
 
 # The console, /metrics, /healthz and /readyz, for this machine only.
 ottla.http.address=127.0.0.1:${httpPortOf(node, nodes)}

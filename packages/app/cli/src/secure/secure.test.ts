@@ -36,6 +36,12 @@ it('gives more than two nodes three controllers, and two nodes one', () => {
   expect(controllersOf('a', 'b', 'c', '[::1]:19092')).toEqual([3, 3, 3, 3])
 })
 
+it("keeps an identity provider's accounts from impersonating the generated super users", () => {
+  const nodes = planNodes(['a'])
+  const properties = parseProperties(serverProperties(nodes[0]!, nodes, 'admin'))
+  expect(properties.get('ottla.oauthbearer.deny.local.users')).toBe('true')
+})
+
 it.each([
   [['localhost'], 'CLIENTS://localhost:9092,NODES://localhost:9094,CONTROLLER://localhost:9093'],
   [['[::1]:1000', '[::1]:2000'], 'CLIENTS://[::1]:1000,NODES://[::1]:1002,CONTROLLER://[::1]:1001'],

@@ -13,6 +13,7 @@ function parse(oidc: Record<string, string>, broker: Record<string, string> = {}
   const config = {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
     'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+    'ottla.oauthbearer.deny.local.users': 'true',
     ...broker,
     ...Object.fromEntries(Object.entries(all).map(([name, value]) => [`ottla.console.oidc.${name}`, value])),
   }
@@ -43,4 +44,10 @@ it('requires a listener that verifies signed tokens', () => {
   expect(() => parse({}, { 'sasl.enabled.mechanisms': 'PLAIN' })).toThrow('needs a SASL listener with OAUTHBEARER')
   const handler = 'listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class'
   expect(() => parse({}, { [handler]: 'OAuthBearerUnsecuredValidatorCallbackHandler' })).toThrow('needs signed tokens')
+})
+
+it('requires an explicit choice of whether tokens may authenticate as local users', () => {
+  const key = 'ottla.oauthbearer.deny.local.users'
+  expect(() => parse({}, { [key]: '' })).toThrow(`needs ${key}=true`)
+  expect(parse({}, { [key]: 'false' })).not.toBeNull()
 })

@@ -2,7 +2,12 @@
 
 import { isSecureUrl } from '@ottla/base'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
-import { acceptsUnsignedTokens } from '../security/token-settings.ts'
+import {
+  acceptsUnsignedTokens,
+  DENY_LOCAL_USERS_KEY,
+  lacksLocalUserPolicy,
+  tokenListenersOf,
+} from '../security/token-settings.ts'
 import { OIDC_PREFIX } from './settings.ts'
 
 const REQUIRED_NAMES = ['issuer', 'client.id', 'public.url']
@@ -61,18 +66,19 @@ export function nodeOidcSettingsOf(config: BrokerConfig): OidcSettings | null {
   const settings = oidcSettingsOf(config.properties, OIDC_PREFIX)
   // A controller has no console, but may share its properties with the brokers.
   if (settings === null || !config.isBroker) return null
-  const listeners = config.listeners.filter(
-    ({ name, securityProtocol }) =>
-      securityProtocol.startsWith('SASL') &&
-      !config.controllerListenerNames.includes(name) &&
-      (config.ofListener(name, 'sasl.enabled.mechanisms') as readonly string[]).includes('OAUTHBEARER'),
-  )
+  const listeners = tokenListenersOf(config).filter((name) => !config.controllerListenerNames.includes(name))
   if (listeners.length === 0) {
     throw new ConfigError('single sign-on needs a SASL listener with OAUTHBEARER in sasl.enabled.mechanisms')
   }
-  const unsigned = listeners.find(({ name }) => acceptsUnsignedTokens(config, name))
+  const unsigned = listeners.find((name) => acceptsUnsignedTokens(config, name))
   if (unsigned !== undefined) {
-    throw new ConfigError(`single sign-on needs signed tokens, but listener ${unsigned.name} accepts unsigned ones`)
+    throw new ConfigError(`single sign-on needs signed tokens, but listener ${unsigned} accepts unsigned ones`)
+  }
+  // Neither default is safe: `true` would lock out existing OAuth clients that are super users.
+  if (lacksLocalUserPolicy(config)) {
+    throw new ConfigError(
+      `single sign-on needs ${DENY_LOCAL_USERS_KEY}=true, so that an account at the identity provider cannot impersonate a super user or a user with a password. Set it to false only if such users authenticate with OAuth`,
+    )
   }
   return settings
 }

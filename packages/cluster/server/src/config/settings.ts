@@ -11,7 +11,7 @@ import {
 } from '@ottla/metadata'
 import { authorizerOf, CONTROL_GROUPS_KEY, CONTROL_TOPICS_KEY, PROTECT_CONTROL_KEY } from '../security/authorizer.ts'
 import { requiresAuthentication } from '../security/listener-security.ts'
-import { DENIED_TOKEN_PRINCIPALS_KEY } from '../security/token-settings.ts'
+import { DENIED_TOKEN_PRINCIPALS_KEY, DENY_LOCAL_USERS_KEY } from '../security/token-settings.ts'
 import { flagOf } from './flag.ts'
 import { METRICS_PORT_KEYS } from './http-ports.ts'
 import { REMOTE_CACHE, REMOTE_STORAGE, remoteStorageOf } from './remote-storage.ts'
@@ -70,6 +70,7 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   IGNORE_STORED_SECURITY,
   TRUSTED_PROXIES_KEY,
   DENIED_TOKEN_PRINCIPALS_KEY,
+  DENY_LOCAL_USERS_KEY,
   DISK_TIMEOUT_KEY,
   SAFE_SHUTDOWN_KEY,
   MAX_BROKER_PARTITIONS_KEY,

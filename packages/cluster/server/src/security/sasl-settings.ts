@@ -11,6 +11,7 @@ import {
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
 import { type Authenticate, authenticatorOf, delegationTokenOption, parseJaas } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
+import { authorizerSettings } from './authorizer.ts'
 import { tokenLogins } from './delegation-tokens.ts'
 import { tokenCheckOf } from './token-settings.ts'
 
@@ -37,7 +38,7 @@ export function saslServerOf(
     else if (name === 'SCRAM-SHA-256' || name === 'SCRAM-SHA-512') {
       mechanisms.set(name, createScramMechanism(name, config, world, image))
     } else if (name === 'OAUTHBEARER') {
-      mechanisms.set(name, oauthBearerMechanism(tokenCheckOf(config, listener, world)))
+      mechanisms.set(name, oauthBearerMechanism(tokenCheckOf(config, listener, world, localUserCheck(config, image))))
     } else throw unsupportedMechanismError(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
   }
   // Parsed now, so that an invalid value fails the start instead of a login.
@@ -101,6 +102,14 @@ export function peerAuthenticator(
   const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'
   const login: SaslOptions = { mechanism, username, password, ...delegationTokenOption(options) }
   return authenticatorOf(login, { cryptography: security!.cryptography, random })
+}
+
+/** Local users are those that the cluster itself defines: super users, and users with a PLAIN or SCRAM password. */
+function localUserCheck(config: BrokerConfig, image: () => MetadataImage): (name: string) => boolean {
+  const configured = new Set([...authorizerSettings(config).superUsers, ...plainUsersOf(config)])
+  return (name) =>
+    configured.has(`User:${name}`) ||
+    [...SCRAM_CODES.values()].some((code) => image().scram.credential(code, name) !== undefined)
 }
 
 /** The principals that can log in with PLAIN on any listener. */

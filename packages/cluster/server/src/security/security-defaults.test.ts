@@ -54,6 +54,13 @@ it.each([
   expect(securityWarnings(config)).toEqual([expect.stringContaining(text)])
 })
 
+it('warns that tokens can impersonate super users, unless the operator has chosen that', () => {
+  const key = 'ottla.oauthbearer.deny.local.users'
+  const oauth = { ...WITH_USERS, 'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER' }
+  expect(securityWarnings(configOf('SASL_SSL', '', oauth))).toEqual([expect.stringContaining(key)])
+  expect(securityWarnings(configOf('SASL_SSL', '', { ...oauth, [key]: 'false' }))).toEqual([])
+})
+
 it('S4: safe settings get no warning, and a topic without an ACL is closed', () => {
   expect(securityWarnings(configOf('PLAINTEXT', ''))).toEqual([])
   expect(securityWarnings(configOf('PLAINTEXT', 'localhost', REMOTE))).toEqual([])

@@ -5,6 +5,7 @@ import type { BrokerConfig } from '@ottla/metadata'
 import { bindHostOf } from '../config/settings.ts'
 import { authorizerSettings, PROTECT_CONTROL_KEY } from './authorizer.ts'
 import { requiresAuthentication } from './listener-security.ts'
+import { DENY_LOCAL_USERS_KEY, lacksLocalUserPolicy, tokenListenersOf } from './token-settings.ts'
 
 /** Mechanisms that send the secret in cleartext. */
 const CLEARTEXT_MECHANISMS: readonly string[] = ['PLAIN', 'OAUTHBEARER']
@@ -33,6 +34,11 @@ export function securityWarnings(config: BrokerConfig): string[] {
   if (config.hasAuthorizer && authorizerSettings(config).controlResources === null) {
     warnings.push(
       `a wildcard ACL lets its holder take over the registry, Connect and the SQL server: give these services literal ACLs, and remove ${PROTECT_CONTROL_KEY}=false`,
+    )
+  }
+  if (config.hasAuthorizer && tokenListenersOf(config).length > 0 && lacksLocalUserPolicy(config)) {
+    warnings.push(
+      `an account at the identity provider can impersonate a super user with the same name: set ${DENY_LOCAL_USERS_KEY}=true, or false if super users authenticate with OAuth`,
     )
   }
   for (const { name, securityProtocol } of config.listeners) {

@@ -1,10 +1,12 @@
 /** The OAUTHBEARER settings in server.properties, which define the tokens that a listener accepts. */
 import type { TokenCheck } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
+import { flagOf } from '../config/flag.ts'
 import type { NodeWorld } from '../node-options.ts'
 import { unsignedTokens } from './unsigned-tokens.ts'
 
 export const DENIED_TOKEN_PRINCIPALS_KEY = 'ottla.oauthbearer.denied.principals'
+export const DENY_LOCAL_USERS_KEY = 'ottla.oauthbearer.deny.local.users'
 
 const HANDLER_KEY = 'sasl.server.callback.handler.class'
 const URL_KEY = 'sasl.oauthbearer.jwks.endpoint.url'
@@ -12,17 +14,42 @@ const SIGNED_HANDLER = 'OAuthBearerValidatorCallbackHandler'
 const UNSIGNED_HANDLER = 'OAuthBearerUnsecuredValidatorCallbackHandler'
 
 /** Throws ConfigError. */
-export function tokenCheckOf(config: BrokerConfig, listener: string, world: NodeWorld): TokenCheck {
+export function tokenCheckOf(
+  config: BrokerConfig,
+  listener: string,
+  world: NodeWorld,
+  isLocalUser: (name: string) => boolean,
+): TokenCheck {
   const validate = validatorOf(config, listener, world)
   const denied = deniedPrincipalsOf(config)
-  return async (token) => {
-    const checked = await validate(token)
-    if (checked === null || !denied.has(`User:${checked.user}`)) return checked
-    world.logger.log('warn', 'a token was refused', {
-      why: `User:${checked.user} is in ${DENIED_TOKEN_PRINCIPALS_KEY}`,
-    })
+  const deniesLocalUsers = flagOf(config, DENY_LOCAL_USERS_KEY, false)
+  const reasonToDeny = (name: string): string | null => {
+    if (denied.has(`User:${name}`)) return `User:${name} is in ${DENIED_TOKEN_PRINCIPALS_KEY}`
+    if (deniesLocalUsers && isLocalUser(name)) {
+      return `User:${name} is a super user or has a password, and ${DENY_LOCAL_USERS_KEY}=true`
+    }
     return null
   }
+  return async (token) => {
+    const checked = await validate(token)
+    const why = checked && reasonToDeny(checked.user)
+    if (why === null) return checked
+    world.logger.log('warn', 'a token was refused', { why })
+    return null
+  }
+}
+
+/** True if the operator has not chosen whether tokens may authenticate as local users. Apache Kafka allows it. */
+export function lacksLocalUserPolicy({ properties }: BrokerConfig): boolean {
+  return (properties.get(DENY_LOCAL_USERS_KEY) ?? '').trim() === ''
+}
+
+/** The names of the listeners that enable OAUTHBEARER. */
+export function tokenListenersOf(config: BrokerConfig): string[] {
+  return config.listeners
+    .filter(({ securityProtocol }) => securityProtocol.startsWith('SASL'))
+    .map(({ name }) => name)
+    .filter((name) => (config.ofListener(name, 'sasl.enabled.mechanisms') as readonly string[]).includes('OAUTHBEARER'))
 }
 
 function deniedPrincipalsOf({ properties }: BrokerConfig): Set<string> {

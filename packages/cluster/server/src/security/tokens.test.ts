@@ -8,9 +8,9 @@ import { type Clock, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import type { TokenCheck } from '@ottla/dispatch'
 import { exportJWK, exportSPKI, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
-import { addressOf, startSecured } from './secured.test-support.ts'
+import { addressOf, loginAs, startSecured, WITH_USERS } from './secured.test-support.ts'
 import { signedTokens } from './signed-tokens.ts'
 
 const { publicKey, privateKey } = await generateKeyPair('ES256')
@@ -73,6 +73,26 @@ it.each(['n', 'CN=node,O=shop'])('no token authenticates as the denied principal
   const denied = await token({ name }).sign(privateKey)
   await expect(lists(denied)).rejects.toThrow('invalid_token')
   expect(await node.users!.findByToken(denied, '127.0.0.1')).toBeNull()
+})
+
+it('can deny tokens for all super users and users with a password, including those created later', async () => {
+  const strict = await startSecured('SASL_PLAINTEXT', {
+    ...WITH_USERS,
+    'super.users': 'User:admin;User:CN=node',
+    'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+    [URL_KEY]: node.config.text(URL_KEY)!,
+    'sasl.oauthbearer.expected.issuer': 'the issuer',
+    'sasl.oauthbearer.expected.audience': 'kafka',
+    'ottla.oauthbearer.deny.local.users': 'true',
+  })
+  onTestFinished(() => strict.stop())
+  const logIn = async (sub: string) =>
+    await strict.users!.findByToken(await token({ sub }).sign(privateKey), '127.0.0.1')
+  for (const name of ['admin', 'CN=node', 'carol']) expect(await logIn(name), name).toBeNull()
+  expect(await logIn('etl')).toMatchObject({ principal: 'User:etl' })
+  await using admin = loginAs(strict, 'admin')
+  await admin.admin().users.setPassword('etl', { password: 'secret' })
+  await expect.poll(() => logIn('etl')).toBeNull()
 })
 
 it.each(['admin', 'User:*', 'User:a,User:b'])('rejects %s as the list of denied principals', async (list) => {
