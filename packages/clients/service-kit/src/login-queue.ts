@@ -1,4 +1,4 @@
-import { type Clock, KeyedMutex, LruCache, parseIpAddress, Semaphore, sleep } from '@ottla/base'
+import { type Clock, clientNetworkOf, KeyedMutex, LruCache, Semaphore, sleep } from '@ottla/base'
 import { type Credentials, credentialsKey, tooManyLogins } from '@ottla/http/auth'
 
 const MAX_WAIT_MS = 20_000
@@ -45,7 +45,7 @@ export class LoginQueue {
       const result = await verify()
       if (result !== null || this.#knownPairs.has(pair)) this.#knownPairs.set(pair, result !== null)
       if (result !== null) return result
-      this.#suspectAddresses.set(networkOf(address), true)
+      this.#suspectAddresses.set(clientNetworkOf(address), true)
       // The broker has blocked this user for the duration of the check. Leave it as long for real connections.
       this.#resumeAtMs.set(user, clock.monotonic() + (clock.monotonic() - startedAtMs))
       return null
@@ -55,17 +55,11 @@ export class LoginQueue {
     if (hasSucceeded === true) return await check()
     // A typing mistake or an outdated password must not put the real user behind all guessers.
     if (hasSucceeded === false) return await this.#lanes.runExclusive(`known ${user}`, checkInLine)
-    if (this.#suspectAddresses.get(networkOf(address)) === undefined) return await checkInLine()
+    if (this.#suspectAddresses.get(clientNetworkOf(address)) === undefined) return await checkInLine()
     return await this.#lanes.runExclusive(`suspect ${user}`, async () => {
       const pauseMs = (this.#resumeAtMs.get(user) ?? 0) - clock.monotonic()
       if (pauseMs > 0) await sleep(clock, pauseMs)
       return await this.#suspectChecks.runExclusive(checkInLine)
     })
   }
-}
-
-/** One IPv6 host can use every address of its /64 network, so they all become suspect together. */
-function networkOf(address: string): string {
-  const parsed = parseIpAddress(address)
-  return parsed?.bits === 128 ? `${parsed.value >> 64n}/64` : address
 }

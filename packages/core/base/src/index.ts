@@ -37,6 +37,7 @@ export {
 } from './disk.ts'
 export { Heap } from './heap.ts'
 export {
+  clientNetworkOf,
   type IpAddress,
   type IpNetwork,
   isInNetwork,

@@ -61,3 +61,9 @@ function parseIpv6(text: string): bigint | null {
 export function stripMapped(host: string): string {
   return host.startsWith('::ffff:') && host.includes('.') ? host.slice(7) : host
 }
+
+/** The key for per-client limits. One IPv6 host can use every address of its /64 network, so they share a key. */
+export function clientNetworkOf(address: string): string {
+  const parsed = parseIpAddress(address)
+  return parsed?.bits === 128 ? `${parsed.value >> 64n}/64` : address
+}

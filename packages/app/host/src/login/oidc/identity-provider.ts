@@ -56,16 +56,19 @@ export class IdentityProvider implements TokenIssuer {
   /** Redeems the code in the callback's query string. Resolves to null, after logging the reason, if that fails. */
   async redeem(search: string, { state, nonce, codeVerifier }: LoginAttempt): Promise<Grant | null> {
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: codeVerifier }
+    let refreshToken: string | undefined
     try {
       const url = new URL(this.#redirectUri + search)
       const response = await oidc.authorizationCodeGrant(await this.#configuration(), url, checks, this.#resource)
-      if (response.refresh_token === undefined) {
+      refreshToken = response.refresh_token
+      if (refreshToken === undefined) {
         const advice = 'allow refresh tokens for this client, or add offline_access to oidc.scope'
         this.#logger.log('warn', 'single sign-on: the session will end with its first access token', { advice })
       }
       return new RefreshingGrant(response.claims()!, this.#tokensOf(response), this, this.#clock)
     } catch (error) {
       this.#warn('a login failed', error)
+      if (refreshToken !== undefined) await this.revoke(refreshToken)
       return null
     }
   }

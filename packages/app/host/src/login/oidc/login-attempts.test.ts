@@ -35,3 +35,8 @@ it.each([
 it('drops a query that would not fit into a cookie', () => {
   expect(attempts.start(`/sql?q=${'a'.repeat(5000)}`).page).toBe('/sql')
 })
+
+it('never reuses a state, nonce or PKCE verifier, within a login or across logins', () => {
+  const logins = [attempts.start('/'), attempts.start('/')]
+  expect(new Set(logins.flatMap(({ state, nonce, codeVerifier }) => [state, nonce, codeVerifier])).size).toBe(6)
+})

@@ -1,6 +1,6 @@
 /** The browser's side of the OpenID Connect authorization code flow. See docs/design/single-sign-on.md. */
 import type { IncomingMessage } from 'node:http'
-import { type Clock, type Logger, sleep } from '@ottla/base'
+import type { Clock, Logger } from '@ottla/base'
 import type { LoginFailure } from '@ottla/console'
 import {
   type Authenticator,
@@ -11,18 +11,15 @@ import {
   unverifiedClaims,
   withCookie,
 } from '@ottla/http/auth'
-import { Quota, respond } from '@ottla/http/light'
+import { respond } from '@ottla/http/light'
 import type { OidcSettings } from '@ottla/server'
 import { errorText } from '../../process/cli-error.ts'
 import type { IdentityProvider } from './identity-provider.ts'
 import { LOGIN_TIMEOUT_MS, LoginAttempts } from './login-attempts.ts'
+import { LoginLimit } from './login-limit.ts'
 
 export const START_PATH = '/api/oidc/login'
 export const CALLBACK_PATH = '/api/oidc/callback'
-/** Charged by client address. */
-const LOGIN_QUOTA = { resource: 'logins in progress', capacity: 64, perPrincipal: 8 }
-/** A failure keeps its slot this long, which limits the rate of log lines and of requests to the provider. */
-const FAILURE_DELAY_MS = 1000
 
 interface SingleSignOnOptions {
   readonly settings: OidcSettings
@@ -40,7 +37,7 @@ export class SingleSignOn {
   readonly #isSecure: boolean
   readonly #cookieName: string
   readonly #attempts: LoginAttempts
-  readonly #quota = new Quota(LOGIN_QUOTA)
+  readonly #limit: LoginLimit
   #provider: IdentityProvider | null = null
 
   constructor(options: SingleSignOnOptions) {
@@ -50,6 +47,7 @@ export class SingleSignOn {
     // The prefix keeps a sibling domain from planting its own login in the browser.
     this.#cookieName = this.#isSecure ? '__Host-ottla-login' : 'ottla-login'
     this.#attempts = new LoginAttempts(options.clock)
+    this.#limit = new LoginLimit(options.clock)
   }
 
   /** Redirects the browser to the provider. */
@@ -68,8 +66,11 @@ export class SingleSignOn {
     if (attempt === null) return this.#failure('/', 'expired')
     const response = await this.#withProvider(request, attempt.page, async (provider) => {
       const grant = await provider.redeem(search, attempt)
-      if (grant !== null) return await this.#openSession(request, grant, attempt.page)
-      return searchParams.get('error') === 'access_denied' ? 'denied' : 'provider'
+      if (grant === null) return searchParams.get('error') === 'access_denied' ? 'denied' : 'provider'
+      const result = await this.#openSession(request, grant, attempt.page)
+      // Without a session, no logout would ever revoke the refresh token.
+      if (typeof result === 'string') await grant.revoke()
+      return result
     })
     return withCookie(response, this.#cookie('', 0))
   }
@@ -93,22 +94,12 @@ export class SingleSignOn {
     step: (provider: IdentityProvider) => Promise<Response | LoginFailure>,
   ): Promise<Response> {
     const { authenticator, settings, clock, logger } = this.#options
-    let release: () => void
-    try {
-      release = this.#quota.acquire({ principal: authenticator.addressOf(request) })
-    } catch {
-      return this.#failure(page, 'busy')
-    }
-    try {
+    const result = await this.#limit.run(authenticator.addressOf(request), async () => {
       const { IdentityProvider: Provider } = await import('./identity-provider.ts')
       this.#provider ??= new Provider(settings, this.baseUrl + CALLBACK_PATH, clock, logger)
-      const result = await step(this.#provider)
-      if (typeof result !== 'string') return result
-      await sleep(clock, FAILURE_DELAY_MS)
-      return this.#failure(page, result)
-    } finally {
-      release()
-    }
+      return await step(this.#provider)
+    })
+    return typeof result === 'string' ? this.#failure(page, result) : result
   }
 
   #failure(page: string, failure: LoginFailure): Response {
