@@ -1,6 +1,7 @@
 /** Routes for SQL. The SQL server executes and authorizes the statements. */
 
 import { jsonObject, validateInput } from '@ottla/http'
+import { tokenExpiryMs } from '@ottla/http/auth'
 import type { Statement } from '@ottla/sql'
 import { type Entity, type FieldInfo, SqlClient, SqlServerError } from '@ottla/sql/client'
 import * as v from 'valibot'
@@ -12,6 +13,8 @@ import type { SqlCheck, SqlField, SqlFields, SqlPage, SqlProgress } from '../sql
 import { timeLagOf, totalLag } from '../watch/group-status.ts'
 
 const TIMEOUT_MS = 15_000
+/** The SQL server's `error_code` for rejected credentials. */
+const UNAUTHORIZED = 40_100
 /** A topic name or a quoted identifier, which cannot carry a second statement. */
 const SOURCE_NAME = /^(?:[\w.-]+|`[^`]+`|"[^"]+")$/
 const Statements = v.pipe(v.string(), v.maxLength(100_000))
@@ -158,7 +161,8 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
     const client = await clientOf(call)
     try {
       if (statement.type === 'select' && writes) await client.caughtUp(call.signal)
-      yield* execute(call, client, statement, properties)
+      if (statement.type === 'select') yield* select(call, statement.text, properties)
+      else yield* execute(call, client, statement, properties)
     } catch (error) {
       if (!(error instanceof SqlServerError) || error.offset === null) throw error
       throw new StatementError(error.message, offsetInScript(script, index, statement, error.offset))
@@ -166,14 +170,46 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
   }
 }
 
+/** The SQL server cannot renew the bearer token of a running query, so a live query restarts with the next token. */
+async function* select(
+  call: Call,
+  text: string,
+  properties: Record<string, string>,
+): AsyncGenerator<SqlProgress, void> {
+  const { sql, clock, signal } = call
+  for (;;) {
+    const token = typeof sql === 'string' ? undefined : await sql?.token()
+    const client = await clientOf(call)
+    let isCaughtUp = false
+    try {
+      for await (const progress of progressOf(client.query(text, { properties, signal }), clock)) {
+        isCaughtUp ||= progress.result?.isCaughtUp === true
+        yield progress
+      }
+      return
+    } catch (error) {
+      if (token === undefined || !(error instanceof SqlServerError)) throw error
+      // A JWT's expiry can also surface as a timeout. An opaque token reveals it only by being rejected.
+      const hasExpired = clock.now() >= tokenExpiryMs(token) || (isCaughtUp && error.code === UNAUTHORIZED)
+      if (!hasExpired) throw error
+      // A query that needs more than one token to catch up would restart forever.
+      if (!isCaughtUp)
+        throw new StatementError(
+          'Your access token expired before the query had read the existing records. Run it again, or use a persistent query',
+          null,
+        )
+    }
+    yield { note: 'The query was restarted because its access token expired.' }
+  }
+}
+
 /** `set` and `unset` update `properties`. */
 async function* execute(
-  { signal, logger, watcher, clock }: Call,
+  { signal, logger, watcher }: Call,
   client: SqlClient,
   statement: Statement,
   properties: Record<string, string>,
 ): AsyncGenerator<SqlProgress, void> {
-  if (statement.type === 'select') return yield* progressOf(client.query(statement.text, { properties, signal }), clock)
   const [entity] = await client.execute(statement.text, { properties, signal })
   if (statement.type === 'set') {
     if (statement.value === null) delete properties[statement.name]
