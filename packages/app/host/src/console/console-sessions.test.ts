@@ -1,3 +1,5 @@
+import { IncomingMessage, ServerResponse } from 'node:http'
+import { Socket } from 'node:net'
 import { expect, it, vi } from 'vitest'
 import { ConsoleSessions } from './console-sessions.ts'
 
@@ -20,4 +22,12 @@ it("supplies only the user's own tokens, until the console has closed after the 
   await expect(sessions.accessToken({ sub: 'alice' })).rejects.toThrow('has ended')
   expect(first.revoke).toHaveBeenCalledOnce()
   expect(idle.revoke).not.toHaveBeenCalled()
+})
+
+it('cuts off the streamed responses of a session that ends', async () => {
+  const sessions = new ConsoleSessions<string>(async () => {})
+  const response = new ServerResponse(new IncomingMessage(new Socket()))
+  sessions.track('alice', response)
+  await sessions.end('alice', true)
+  expect(response.destroyed).toBe(true)
 })

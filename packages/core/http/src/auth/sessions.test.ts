@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { sleep } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import type { HttpError } from '../http-error.ts'
 import { Authenticator } from './authenticator.ts'
 import { type Credentials, parseAuthorization } from './credentials.ts'
@@ -9,6 +9,7 @@ import { type Credentials, parseAuthorization } from './credentials.ts'
 const ALICE = { name: 'alice', password: 'secret' }
 const MINUTE = 60_000
 const basic = (text: string): string => `Basic ${btoa(text)}`
+const cookieName = (cookie: string): string => cookie.split('=')[0]!
 const get = (headers: IncomingHttpHeaders) =>
   ({ method: 'GET', headers: { host: 'kafka', ...headers }, socket: {} }) as IncomingMessage
 
@@ -120,6 +121,27 @@ it('accepts only a host-bound cookie at a public HTTPS URL', async () => {
   const cookie = await logIn()
   expect(cookie).toMatch(/^__Host-.*; Path=\/;.*; Secure/)
   expect(await identify({ cookie })).toBe('alice')
-  // A sibling domain can plant this one.
-  expect(await identify({ cookie: cookie.replace('__Host-', '') })).toMatchObject({ status: 401 })
+  // A sibling domain can plant any cookie without the prefix.
+  const unboundName = cookieName(await setUp().logIn())
+  for (const planted of [cookie.replace('__Host-', ''), cookie.replace(cookieName(cookie), unboundName)]) {
+    expect(await identify({ cookie: planted })).toMatchObject({ status: 401 })
+  }
+})
+
+it('gives each cluster its own host-bound cookie', async () => {
+  const logInAt = (cookiePath: string) => setUp({ sessions: { publicUrl: 'https://kafka', cookiePath } }).logIn()
+  expect(cookieName(await logInAt('/clusters/a'))).not.toBe(cookieName(await logInAt('/clusters/b')))
+})
+
+it('rejects a login sent by another site', async () => {
+  await expect(setUp().logIn('https://evil')).rejects.toMatchObject({ status: 403 })
+})
+
+it('reports a logout, and rejects a copy of the cookie afterwards', async () => {
+  const onEnd = vi.fn()
+  const { authenticator, identify, logIn } = setUp({ sessions: { publicUrl: 'https://kafka', onEnd } })
+  const cookie = await logIn()
+  expect(authenticator.closeSession(get({ cookie }))).toMatch(/^__Host-.*Max-Age=0;.*; Secure/)
+  expect(onEnd).toHaveBeenCalledWith({ principal: 'alice' }, true)
+  expect(await identify({ cookie })).toMatchObject({ status: 401 })
 })
