@@ -103,7 +103,7 @@ export class Console {
       producer: kafka.producer({ allowAutoTopicCreation: false }),
       watcher,
       alerts,
-      thread: new SearchThread(clock, registry),
+      thread: new SearchThread(clock, registry, options.searchLimit.threads, options.user ?? 'User:ANONYMOUS'),
       fetchSlots: new Semaphore(MAX_CONCURRENT_FETCHES),
       cpu: new CpuQuota(clock),
       connectWorker,

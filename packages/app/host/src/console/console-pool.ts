@@ -1,4 +1,8 @@
 import type { Console } from '@ottla/console'
+import { HttpError } from '@ottla/http/light'
+
+/** Each console keeps its own broker connections and its own snapshot of the cluster. */
+const MAX_CONSOLES = 100
 
 interface ConsoleEntry {
   readonly opened: Promise<Console>
@@ -16,8 +20,16 @@ export class ConsolePool<U> {
     this.#open = open
   }
 
+  /** Rejects with HttpError 503 if the user needs a new console and the pool is full. */
   async of(user: U): Promise<Console> {
     const key = JSON.stringify(user)
+    if (!this.#consoles.has(key) && this.#consoles.size >= MAX_CONSOLES) {
+      throw new HttpError(
+        503,
+        `This console has reached its limit of ${MAX_CONSOLES} users. Try again later`,
+        'QUOTA_EXCEEDED',
+      )
+    }
     const shared = this.#consoles.get(key) ?? { opened: this.#open(user), isUsed: true }
     this.#consoles.set(key, shared)
     shared.isUsed = true

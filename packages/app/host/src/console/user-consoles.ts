@@ -5,6 +5,7 @@ import { Kafka } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { Console, type ConsoleOptions, type OwnBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
 import { createApp } from '@ottla/http'
+import { errorResponse, HttpError } from '@ottla/http/light'
 import { NodeClock } from '@ottla/io-node'
 import type { KnownUser, OwnListener } from '@ottla/server'
 import type { Remote } from '../children/channel.ts'
@@ -57,6 +58,10 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
     const actor = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
     const onExport = auditExports(actor, (event) => void parent.record(event).catch(() => {}))
     return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
+  })
+  app.onError((error) => {
+    if (error instanceof HttpError) return errorResponse(error)
+    throw error
   })
   return { app, releaseUser: (user) => consoles.leave(user), close: () => consoles.close() }
 }

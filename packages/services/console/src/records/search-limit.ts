@@ -1,5 +1,6 @@
 import { type Clock, sleep, TokenBucket } from '@ottla/base'
 import { Quota } from '@ottla/http/light'
+import { ThreadBudget } from '../search/thread-budget.ts'
 
 /** Unused time counts up to this much, so that late timers and the latency of a fetch do not lower the rate. */
 const BURST_MS = 100
@@ -10,6 +11,7 @@ const MEMORY_BYTES = 512 * 1024 * 1024
  * fetch waits off the debt of earlier ones, and only those in flight can exceed the limit.
  */
 export class SearchLimit {
+  readonly threads: ThreadBudget = new ThreadBudget()
   readonly #clock: Clock
   readonly #bucket: TokenBucket
   readonly #memory: Quota

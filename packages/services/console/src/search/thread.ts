@@ -1,15 +1,13 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
-import { Quota } from '@ottla/http/light'
 import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
 import type { ServiceAddress } from '../service-address.ts'
 import type { SearchJob, SearchResult } from './batches.ts'
 import { JOB_TIMEOUT_MS, MAX_HEAP_MB, WORKER_CODE, type WorkerRequest, type WorkerResponse } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
+import type { ThreadBudget } from './thread-budget.ts'
 
 const CLOSED = 'The console has been closed'
-/** Fetching can be much faster than searching, and a single batch can have 100 MiB. */
-const JOB_QUOTA = { resource: 'fetched bytes to search', capacity: 256 * 1024 * 1024, exhaustedStatus: 429 }
 
 interface PendingJob {
   readonly resolve: (result: unknown) => void
@@ -22,14 +20,21 @@ export class SearchThread {
   readonly #clock: Clock
   readonly #registry: ServiceAddress | null
   readonly #pendingJobs = new Map<number, PendingJob>()
-  readonly #jobQuota = new Quota(JOB_QUOTA)
+  readonly #budget: ThreadBudget
+  readonly #principal: string
   #worker: Worker | null = null
   #lastId = 0
   #isClosed = false
 
-  constructor(clock: Clock, registry: ServiceAddress | null) {
+  constructor(clock: Clock, registry: ServiceAddress | null, budget: ThreadBudget, principal: string) {
     this.#clock = clock
     this.#registry = registry
+    this.#budget = budget
+    this.#principal = principal
+  }
+
+  get isIdle(): boolean {
+    return this.#pendingJobs.size === 0
   }
 
   async run(job: SearchJob): Promise<SearchResult> {
@@ -45,8 +50,7 @@ export class SearchThread {
   }
 
   async #sendBatches(job: SearchJob | RecordJob): Promise<unknown> {
-    // Each user has their own thread.
-    const release = this.#jobQuota.acquire({ principal: '' }, job.bytes.length)
+    const release = this.#budget.jobBytes.acquire({ principal: this.#principal }, job.bytes.length)
     return await this.#send({ ...job, bytes: new Uint8Array(job.bytes) }).finally(release)
   }
 
@@ -56,10 +60,11 @@ export class SearchThread {
     const [registry, token] =
       address === null || typeof address === 'string' ? [address, null] : [address.url, await address.token()]
     if (this.#isClosed) throw new Error(CLOSED)
+    this.#budget.admit(this)
     const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
     return await new Promise((resolve, reject) => {
-      const timer = this.#clock.schedule(JOB_TIMEOUT_MS, () => this.#stop('The search timed out on these records'))
+      const timer = this.#clock.schedule(JOB_TIMEOUT_MS, () => this.stop('The search timed out on these records'))
       this.#pendingJobs.set(id, { resolve, reject, timer })
       const message: WorkerRequest = { id, job, registry, token }
       worker.postMessage(message, 'bytes' in job ? [job.bytes.buffer as ArrayBuffer] : [])
@@ -68,7 +73,7 @@ export class SearchThread {
 
   close(): void {
     this.#isClosed = true
-    this.#stop(CLOSED)
+    this.stop(CLOSED)
   }
 
   #start(): Worker {
@@ -82,14 +87,16 @@ export class SearchThread {
       if ('result' in response) waiting.resolve(response.result)
       else waiting.reject(new Error(response.error))
     })
-    // For example when the records need more memory than the thread may use. The next job starts a new thread.
+    // For example when the records need more memory than the thread may use.
     worker.on('error', (error) => {
-      if (this.#worker === worker) this.#stop(`The search failed: ${error.message}`)
+      if (this.#worker === worker) this.stop(`The search failed: ${error.message}`)
     })
     return worker
   }
 
-  #stop(reason: string): void {
+  /** Rejects the pending jobs with `reason`. The next job starts a new thread. */
+  stop(reason: string): void {
+    this.#budget.release(this)
     void this.#worker?.terminate()
     this.#worker = null
     for (const { reject, timer } of this.#pendingJobs.values()) {
