@@ -56,6 +56,9 @@ export const checkPath: MiddlewareHandler = async (c, next) => {
   await next()
 }
 
+/** An authenticated, forwarded response has more `close` listeners than the 10 that Node allows without a warning. */
+const MAX_RESPONSE_LISTENERS = 20
+
 /** Returns a request listener for Node's `createServer`. */
 export function toRequestListener(app: Pick<App, 'fetch'>): RequestListener {
   const listener = getRequestListener((request, env) => app.fetch(request, env), {
@@ -64,6 +67,9 @@ export function toRequestListener(app: Pick<App, 'fetch'>): RequestListener {
     // Health probes with HTTP/1.0 send no host.
     hostname: 'localhost',
   })
-  // The adapter rejects if even its error response cannot be written. Unhandled, that would end the process.
-  return (incoming, outgoing) => void listener(incoming, outgoing).catch(() => outgoing.destroy())
+  return (incoming, outgoing) => {
+    outgoing.setMaxListeners(MAX_RESPONSE_LISTENERS)
+    // The adapter rejects if even its error response cannot be written. Unhandled, that would end the process.
+    listener(incoming, outgoing).catch(() => outgoing.destroy())
+  }
 }
