@@ -6,6 +6,7 @@ import { runOttla } from '../harness/targets/ottla.ts'
 import { accessProblems, launchBrowser, type Page } from './browser.ts'
 import { logIn } from './checks/login.ts'
 import { type Deployment, startBuiltInConsole, startStandaloneConsole } from './single-sign-on/deployments.ts'
+import { type SecretMethod, subjectOf } from './single-sign-on/provider.ts'
 
 const WAIT = { timeout: 60_000, interval: 250 }
 const SECRETS = /CLIENT_SECRET|eyJ[\w-]+\.eyJ/
@@ -39,7 +40,7 @@ async function open(path: string, url = deployment.url): Promise<Page> {
 const signOnLink = (page: Page) => page.getByRole('link', { name: 'Continue with single sign-on' })
 
 async function authorize(page: Page, name: string): Promise<void> {
-  await page.locator('[name=login]').fill(name)
+  await page.locator('[name=login]').fill(subjectOf(name))
   await page.locator('[name=password]').fill('any')
   await page.getByRole('button', { name: 'Sign-in' }).click()
   await page.getByRole('button', { name: 'Continue' }).click()
@@ -86,7 +87,7 @@ async function checkAppearance(page: Page, name: string): Promise<void> {
   }
 }
 
-function sharedTests(): void {
+function sharedTests(secretMethod: SecretMethod): void {
   test('the ACLs of each user decide, also after the first token has expired', async () => {
     const bob = await signOn('bob', '/topics/orders?isolation=committed')
     expect(bob.url()).toBe(`${deployment.url}/topics/orders?isolation=committed`)
@@ -103,6 +104,8 @@ function sharedTests(): void {
 
     const cookies = await bob.context().cookies(`${deployment.url}/`)
     expect(cookies).toMatchObject([{ httpOnly: true, sameSite: 'Strict', secure: deployment.url.startsWith('https') }])
+    expect(cookies[0]!.name.startsWith('__Host-')).toBe(deployment.url.startsWith('https'))
+    expect([...deployment.provider.secretMethods]).toEqual([secretMethod])
     await logOut(bob)
     await expect.poll(() => deployment.provider.revoked, WAIT).toContain('bob')
     expect(await call(alice, '/api/topics')).toMatch(/^200/)
@@ -133,7 +136,7 @@ describe('the built-in console', { timeout: 240_000 }, () => {
     await expect.poll(async () => (await startLogin()).location.origin, WAIT).toBe(deployment.provider.url)
   })
 
-  sharedTests()
+  sharedTests('client_secret_post')
 
   test('the registry, Connect, the SQL server and the other broker receive current tokens', async () => {
     const page = await signOn('alice')
@@ -154,7 +157,20 @@ describe('the built-in console', { timeout: 240_000 }, () => {
     await useServices('departures')
     const configs = JSON.stringify(await kafka.admin().configs.describe({ type: 'broker', name: '1' }))
     expect(configs).toContain('ottla.console.oidc.issuer')
+    expect(deployment.output()).not.toContain('MaxListenersExceededWarning')
     expect(configs + deployment.output()).not.toMatch(SECRETS)
+  })
+
+  test('a live SQL query continues after its access token has expired', async () => {
+    await kafka.producer().send('visits', { value: '{"city":"Oslo"}' })
+    const page = await signOn('alice', `/sql?q=${encodeURIComponent('select * from visits emit changes;')}`)
+    await page.getByRole('button', { name: /^Run/ }).click()
+    await page.getByText('restarted because its access token expired').waitFor()
+    const showsNewRecord = async (): Promise<boolean> => {
+      await kafka.producer().send('visits', { value: '{"city":"Lima"}' })
+      return (await page.getByText('Lima').count()) > 0
+    }
+    await expect.poll(showsNewRecord, WAIT).toBe(true)
   })
 
   test('hostile callbacks open no session', async () => {
@@ -172,8 +188,8 @@ describe('the built-in console', { timeout: 240_000 }, () => {
       get(`/api/oidc/callback?${new URLSearchParams(query).toString()}`, { cookie })
     const expectFailure = async (cookie: string, query: Record<string, string>, failure: string): Promise<void> => {
       const { headers } = await finish(cookie, query)
-      expect(headers.get('location')).toBe(`${deployment.url}/?login_error=${failure}`)
-      expect(headers.get('set-cookie') ?? '').not.toMatch(/ottla-\d/)
+      expect.soft(headers.get('location')).toBe(`${deployment.url}/?login_error=${failure}`)
+      expect.soft(headers.get('set-cookie') ?? '').not.toMatch(/ottla-\d/)
     }
     const [own, other] = [await startLogin('//evil.example'), await startLogin()]
     const valid = await obtainCode(own.location, 'mallory')
@@ -183,9 +199,12 @@ describe('the built-in console', { timeout: 240_000 }, () => {
     await expectFailure(own.cookie, { ...valid, code: 'guess' }, 'provider')
     await expectFailure(own.cookie, { ...valid, error: 'access_denied', error_description: 'a\nforged' }, 'denied')
     expect(deployment.output()).not.toMatch(/^forged/m)
-    // PKCE rejects a code stolen from another login.
+    // PKCE rejects a code stolen from another login, even if the nonce matches.
+    other.location.searchParams.set('nonce', own.location.searchParams.get('nonce') ?? '')
     await expectFailure(own.cookie, { ...valid, code: (await obtainCode(other.location)).code }, 'provider')
     other.location.searchParams.set('nonce', 'replaced')
+    await expectFailure(other.cookie, await obtainCode(other.location), 'provider')
+    other.location.searchParams.delete('nonce')
     await expectFailure(other.cookie, await obtainCode(other.location), 'provider')
 
     const fresh = await obtainCode(own.location)
@@ -202,13 +221,14 @@ describe('the built-in console', { timeout: 240_000 }, () => {
 
 describe('`ottla console` for Apache Kafka, behind a TLS proxy', { timeout: 240_000 }, () => {
   deploy(startStandaloneConsole)
-  sharedTests()
+  sharedTests('client_secret_basic')
 
   test('the page and the log explain a token that the brokers reject', async () => {
     const page = await open('/topics', deployment.url.replace('prod', 'misconfigured'))
     await signOnLink(page).click()
-    await authorize(page, 'alice')
+    await authorize(page, 'dave')
     await page.getByText('the brokers rejected your access token').waitFor()
+    expect(deployment.provider.revoked).toContain('dave')
     await checkAppearance(page, 'rejected')
     expect(await page.getByLabel('Password').count()).toBe(0)
     expect(await call(page, '/api/session', { name: 'alice', password: 'alice-secret' })).toMatch(/^401/)

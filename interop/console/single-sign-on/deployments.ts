@@ -17,6 +17,7 @@ import { CLIENT_SECRET, type LoginProvider, startLoginProvider } from './provide
 const SECURITY = 'org.apache.kafka.common.security'
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const TLS_DIR = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
+const CA_FILE = join(TLS_DIR, 'ca.pem')
 const pem = readFileSync(join(TLS_DIR, 'node.pem'))
 const tls = { key: pem, cert: pem }
 const dir = mkdtempSync(join(tmpdir(), 'interop-sso-'))
@@ -37,7 +38,7 @@ export async function startBuiltInConsole(stack: AsyncDisposableStack): Promise<
   const nodes = [await nodePorts(1), await nodePorts(2)] as const
   const [controller, registry, worker, sql] = [await freePort(), await freePort(), await freePort(), await freePort()]
   const url = `http://localhost:${nodes[0].http}`
-  const provider = stack.adopt(await startLoginProvider(tls, [url]), (started) => started.close())
+  const provider = stack.adopt(await startLoginProvider(tls, [url], 'client_secret_post'), (started) => started.close())
   const env = {
     OTTLA_REGISTRY: `http://127.0.0.1:${registry}`,
     OTTLA_CONNECT: `http://127.0.0.1:${worker}`,
@@ -53,8 +54,14 @@ export async function startBuiltInConsole(stack: AsyncDisposableStack): Promise<
       'process.roles': id === 1 ? 'broker,controller' : 'broker',
       listeners: id === 1 ? `${listeners},CONTROLLER://127.0.0.1:${controller}` : listeners,
       'advertised.listeners': listeners,
-      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT',
+      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_SSL',
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.location': join(TLS_DIR, 'node.pem'),
+      ...truststoreProperties(CA_FILE),
+      // alice uses both her password and single sign-on.
+      'ottla.oauthbearer.deny.local.users': 'false',
       'ottla.http.address': `127.0.0.1:${http}`,
+      'ottla.console.oidc.resource': 'urn:kafka',
       'ottla.console.oidc.client.id': 'confidential',
       'ottla.console.oidc.client.secret.file': write('secret', `${CLIENT_SECRET}\n`),
     })
@@ -62,7 +69,7 @@ export async function startBuiltInConsole(stack: AsyncDisposableStack): Promise<
     await formatOttla(file, CLUSTER_ID, id === 1 ? ['--standalone'] : [])
     children.push(await serve(stack, http, ['start', '-c', file], env))
   }
-  const client = write('client.properties', propertiesText(clientProperties(`127.0.0.1:${nodes[0].sasl}`)))
+  const client = write('client.properties', propertiesText(clientProperties(`127.0.0.1:${nodes[0].sasl}`, CA_FILE)))
   for (const [port, ...args] of [
     [registry, 'registry'],
     [worker, 'connect', 'start'],
@@ -79,18 +86,33 @@ export async function startStandaloneConsole(stack: AsyncDisposableStack): Promi
   const [port, proxyPort] = [await freePort(), await freePort()]
   const origin = `https://console.localhost:${proxyPort}`
   const urls = [`${origin}/clusters/prod`, `${origin}/clusters/misconfigured`] as const
-  const provider = stack.adopt(await startLoginProvider(tls, urls), (started) => started.close())
+  const provider = stack.adopt(await startLoginProvider(tls, urls, 'client_secret_basic'), (started) => started.close())
   process.env['JAVA_TOOL_OPTIONS'] = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${provider.jwksUrl}`
-  const kafka = await securedKafka('4.4.0', { settings: brokerProperties(provider) })
+  const kafka = await securedKafka('4.4.0', {
+    settings: {
+      ...brokerProperties(provider),
+      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_SSL,TLS:SSL',
+    },
+  })
   stack.defer(() => kafka.target.kill())
-  const oidc = { ...oidcProperties('console', provider, origin), 'console.oidc.client.id': 'public' }
+  const oidc = oidcProperties('console', provider, origin)
+  const caFile = write('kafka-ca.pem', kafka.ca)
   const profiles = {
     // The super user's password in this profile must not give other users its permissions.
-    prod: { ...oidc, ...clientProperties(kafka.sasl) },
+    prod: {
+      ...oidc,
+      ...clientProperties(kafka.sasl, caFile),
+      'console.oidc.client.id': 'confidential',
+      'console.oidc.client.secret.file': write('secret', CLIENT_SECRET),
+      'console.oidc.audience': 'kafka',
+      'console.oidc.user.claim': 'username',
+    },
     misconfigured: {
       ...oidc,
       'bootstrap.servers': kafka.sasl,
-      'security.protocol': 'SASL_PLAINTEXT',
+      'security.protocol': 'SASL_SSL',
+      ...truststoreProperties(caFile),
+      'console.oidc.client.id': 'public',
       'console.oidc.resource': 'urn:billing',
     },
   }
@@ -117,6 +139,7 @@ function brokerProperties({ url, jwksUrl }: LoginProvider): Properties {
     [`${oauth}.oauthbearer.jwks.endpoint.url`]: jwksUrl,
     'sasl.oauthbearer.expected.issuer': url,
     'sasl.oauthbearer.expected.audience': 'kafka',
+    'sasl.oauthbearer.sub.claim.name': 'username',
     'sasl.oauthbearer.clock.skew.seconds': '5',
     'listener.name.sasl.connections.max.reauth.ms': '3600000',
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -131,14 +154,18 @@ function oidcProperties(prefix: string, provider: LoginProvider, publicUrl: stri
     [`${prefix}.oidc.issuer`]: provider.url,
     [`${prefix}.oidc.public.url`]: publicUrl,
     [`${prefix}.oidc.scope`]: 'kafka',
-    [`${prefix}.oidc.resource`]: 'urn:kafka',
   }
 }
 
-function clientProperties(bootstrap: string): Properties {
+function truststoreProperties(caFile: string): Properties {
+  return { 'ssl.truststore.type': 'PEM', 'ssl.truststore.location': caFile }
+}
+
+function clientProperties(bootstrap: string, caFile: string): Properties {
   return {
     'bootstrap.servers': bootstrap,
-    'security.protocol': 'SASL_PLAINTEXT',
+    'security.protocol': 'SASL_SSL',
+    ...truststoreProperties(caFile),
     'sasl.mechanism': 'PLAIN',
     'sasl.username': USER.username,
     'sasl.password': USER.password,
@@ -151,7 +178,7 @@ function write(name: string, text: string): string {
 }
 
 async function serve(stack: AsyncDisposableStack, port: number, args: string[], env: Properties = {}): Promise<Child> {
-  const fullEnv = { ...env, NODE_EXTRA_CA_CERTS: join(TLS_DIR, 'ca.pem'), XDG_CONFIG_HOME: dir }
+  const fullEnv = { ...env, NODE_EXTRA_CA_CERTS: CA_FILE, XDG_CONFIG_HOME: dir }
   const child = startChild(nodeBinary, [command, ...args], fullEnv, dir)
   stack.defer(async () => void (await stopChild(child)))
   const isReady = async (): Promise<true | undefined> => {
