@@ -45,6 +45,7 @@ interface EncodingOptions extends RegistryOption {
   readonly json?: boolean
   /** Whether the input format guarantees that values are JSON, so that top-level strings are quoted. */
   readonly hasJsonValues: boolean
+  readonly keyField?: string
   readonly message?: string
   readonly dlqTopic?: string
 }
@@ -144,7 +145,14 @@ async function encoderOf(
   // The encoder reports an unknown message.
   const columns: Encoder['columns'] = root === undefined ? new Map() : columnsOf({ known, message: root })
   const isString = root !== undefined && isStringSchema({ known, message: root })
-  const isAlwaysJson = part === 'value' && options.hasJsonValues
+  const encodeText = (text: string): PendingWrite => {
+    // A field that is null gives the record no key, so this text comes from a string.
+    if (part === 'key' && options.keyField !== undefined && text === 'null')
+      return encodeJsonText('"null"', id, known, message)
+    // A union, or a JSON Schema without `type`, would accept an invalid object as a string.
+    const isJson = text.trimStart().startsWith('{') ? !isString : part === 'value' && options.hasJsonValues
+    return (isJson ? encodeJsonText : encodePrintedText)(text, id, known, message)
+  }
   // With --raw, a secret would be sent as plain text.
   const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
   const remedy =
@@ -156,10 +164,7 @@ async function encoderOf(
   }
   const encode: Encode = async (text) => {
     try {
-      // A union, or a JSON Schema without `type`, would accept an invalid object as a string.
-      const isJson = text.trimStart().startsWith('{') ? !isString : isAlwaysJson
-      const encodeText = isJson ? encodeJsonText : encodePrintedText
-      return await bytesToSend(registry, encodeText(text, id, known, message), {
+      return await bytesToSend(registry, encodeText(text), {
         topic,
         part,
         sendDeadLetter,

@@ -1,5 +1,5 @@
 /** Takes a record's key and timestamp from the fields of its JSON value. */
-import { parseJson, stringifyJson } from '@ottla/base'
+import { parseJson, parseJsonNumbers, stringifyJson } from '@ottla/base'
 import { DatePattern } from '@ottla/base/dates'
 import type { ProducerRecord } from '@ottla/client'
 import { parseInstant } from '../client/offset-position.ts'
@@ -40,8 +40,8 @@ export function fieldReader({
   return (json) => {
     const value = withUsageErrors(() => parseJson(json))
     return {
-      ...(keyField !== undefined && { key: fieldText(value, keyField) }),
-      ...(timestampField !== undefined && { timestamp: timestampOf(fieldText(value, timestampField)) }),
+      ...(keyField !== undefined && { key: keyText(json, value, keyField) }),
+      ...(timestampField !== undefined && { timestamp: timestampOf(textOf(fieldAt(value, timestampField))) }),
     }
   }
 }
@@ -55,8 +55,17 @@ function timestampParser(format: string | undefined): (text: string) => number |
   return (text) => pattern.parse(text)?.epochMs ?? null
 }
 
+/** A number keeps its spelling, because compaction would merge codes such as 1.1 and 1.10. */
+function keyText(json: string, root: unknown, path: string): string | null {
+  const key = fieldAt(root, path)
+  // Parsing with the source text is slow, and plain integers have only one spelling.
+  if (typeof key !== 'number' || !/\d[.e]|-0\b/i.test(json)) return textOf(key)
+  const asWritten = parseJsonNumbers(json, (_, source) => source)
+  return textOf(fieldAt(asWritten, path))
+}
+
 /** `path` is a field name, or else a dot-separated path. */
-function fieldText(root: unknown, path: string): string | null {
+function fieldAt(root: unknown, path: string): unknown {
   let value = root
   for (const name of Object.hasOwn(fieldsOf(root), path) ? [path] : path.split('.')) {
     const fields = fieldsOf(value)
@@ -67,6 +76,10 @@ function fieldText(root: unknown, path: string): string | null {
     }
     value = fields[name]
   }
+  return value
+}
+
+function textOf(value: unknown): string | null {
   return value === null || typeof value === 'string' ? value : stringifyJson(value)
 }
 

@@ -28,8 +28,8 @@ function load(name: string, content: string | Buffer, ...args: string[]): Promis
 const stored = (format = '%v'): Promise<string> =>
   output('consume', topic, '-e', '-f', `${format};`, registry, ...brokers)
 
-async function register(schemaType: string, schema: string | object): Promise<void> {
-  const response = await fetch(`${server.registryUrl}/subjects/${topic}-value/versions`, {
+async function register(schemaType: string, schema: string | object, part = 'value'): Promise<void> {
+  const response = await fetch(`${server.registryUrl}/subjects/${topic}-${part}/versions`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ schemaType, schema: typeof schema === 'string' ? schema : JSON.stringify(schema) }),
@@ -365,4 +365,19 @@ it('verifies an existing topic without the CREATE permission', async () => {
   expect((await load('a.txt', 'a', ...args)).err).toContain('sent 1 record')
   topic += 't'
   expect((await load('a.txt', 'a', ...args)).err).toMatch(/authoriz/i)
+})
+
+it.each([
+  ['a.csv', 'code\n1.10\n1.1\n1e3\n-0'],
+  ['a.json', '[{"code":1.10},{"code":1.1},{"code":1e3},{"code":-0}]'],
+])('keeps the numeric keys of %s as they are written', async (name, content) => {
+  await load(name, content, '--key-field', 'code', '-p', '0')
+  expect(await stored('%k')).toBe('1.10;1.1;1e3;-0;')
+})
+
+it('encodes the key field "null" as a string', async () => {
+  await register('AVRO', ['null', 'string'], 'key')
+  await load('a.csv', 'name\nnull', '--key-field', 'name', registry)
+  // The union's second branch, and a string of four bytes.
+  expect(await output('consume', topic, '-e', '-f', '%k', ...brokers)).toContain('\x02\x08null')
 })
