@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { SqlColumn, SqlResult } from '../../../src/sql-types.ts'
-import { chartOf, type LineChart, measuresOf } from './chart.ts'
+import { type BarChart, chartOf, type LineChart, measuresOf } from './chart.ts'
 
 type Row = (string | number | null)[]
 
@@ -98,4 +98,9 @@ it('interrupts the line of a changelog where its row is deleted', () => {
   expect(chartOf({ ...withValueColumn(changes, '_deleted'), kind: 'newest' }, 'n')).toMatchObject({
     series: [{ name: 'a', values: [3, null, 1], breaks: new Set([2]) }],
   })
+})
+
+it('does not connect the groups of a window if their key is not selected', () => {
+  const { bars } = chartOf(result(['WINDOWSTART'], [0, 1], [0, 50], [10, 2], [10, 60]), 'n') as BarChart
+  expect(bars.map(({ value }) => value)).toEqual([1, 50, 2, 60])
 })

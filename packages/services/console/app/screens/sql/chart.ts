@@ -71,8 +71,7 @@ export function chartOf(result: SqlResult, measure: string): BarChart | LineChar
       value: Number.isFinite(value) && row[deletedIndex] !== 'true' ? value : null,
     }
   })
-  const groupCount = new Set(points.map(({ label }) => label)).size
-  if (kind !== 'newest' && comparesGroups(result, axis, groupCount)) {
+  if (kind !== 'newest' && comparesGroups(result, axis, points)) {
     const bars = (kind === 'windows' ? points.slice(-MAX_BARS) : points.slice(0, MAX_BARS)).map(
       ({ label, value }, index) => ({
         label: labelIndexes.length === 0 ? `Row ${index + 1}` : label,
@@ -85,7 +84,7 @@ export function chartOf(result: SqlResult, measure: string): BarChart | LineChar
   const isWindowed = axis?.time === 'window'
   const isGrouped = isWindowed || axis?.isKey === true || (isTable && keys.length > 0)
   // Mostly unique labels, such as ids, identify rows rather than series.
-  const hasSeries = labelIndexes.length > 0 && (isGrouped || (axis !== null && groupCount <= rows.length / 2))
+  const hasSeries = labelIndexes.length > 0 && (isGrouped || (axis !== null && countLabels(points) <= rows.length / 2))
   const groups = Map.groupBy(
     points.filter(({ x }) => !Number.isNaN(x)).toSorted((a, b) => a.x - b.x),
     ({ label }) => (hasSeries ? label : measure),
@@ -98,11 +97,18 @@ export function chartOf(result: SqlResult, measure: string): BarChart | LineChar
   }
 }
 
-function comparesGroups({ isTable, rows }: SqlResult, axis: TimeColumn | null, groupCount: number): boolean {
+function comparesGroups({ isTable, rows }: SqlResult, axis: TimeColumn | null, points: readonly Point[]): boolean {
   if (axis === null) return true
+  // Rows of a table that share a label and a time differ in a key that is not selected, so no line can follow them.
+  if (isTable && new Set(points.map(({ label, x }) => `${x} ${label}`)).size < points.length) return true
+  const groupCount = countLabels(points)
   // Unique labels stand in for a key that the query does not select.
   const hasRowPerGroup = isTable && axis.time === 'record' && !axis.isKey && groupCount === rows.length
   return groupCount > 1 && (hasRowPerGroup || new Set(axis.times).size === 1)
+}
+
+function countLabels(points: readonly Point[]): number {
+  return new Set(points.map(({ label }) => label)).size
 }
 
 /** Prefers a window bound. The time of a null cell is NaN. */
