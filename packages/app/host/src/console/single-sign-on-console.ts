@@ -42,10 +42,13 @@ export function singleSignOnConsole(options: Options): { readonly app: FetchHand
   readClientSecret(settings)
   const audit = new ServiceAudit(clock)
   const sessions: ConsoleSessions<TokenUser> = new ConsoleSessions((user) => consoles.leave(user))
-  const consoles = new ConsolePool(async (user: TokenUser) => {
-    const sasl = bearerSasl(() => sessions.accessToken(user))
-    return options.createConsole(user.principal, sasl)
-  })
+  const consoles = new ConsolePool(
+    async (user: TokenUser) => {
+      const sasl = bearerSasl(() => sessions.accessToken(user))
+      return options.createConsole(user.principal, sasl)
+    },
+    ({ subject }) => subject,
+  )
   const authenticator = new Authenticator<TokenUser>({
     // Only the provider's ID token establishes whose console a token may share, so headers are not accepted.
     verify: audit.recordingFailures(async (credentials, _address, _isRenewal, grant) =>

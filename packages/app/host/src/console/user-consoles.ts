@@ -51,7 +51,10 @@ type Parent = Remote<ConsoleParentFunctions>
 
 export async function openConsoles(settings: ConsolesSettings, parent: Parent): Promise<Service> {
   const factory = new ConsoleFactory(settings, parent)
-  const consoles = new ConsolePool((user: KnownUser | null) => factory.open(user))
+  const consoles = new ConsolePool(
+    (user: KnownUser | null) => factory.open(user),
+    (user) => user?.principal ?? 'User:ANONYMOUS',
+  )
   const app = createApp().all('*', async ({ req, env }) => {
     const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
     if (sender === null) return await sendPage(req.path)
