@@ -2,6 +2,7 @@
 
 import { LoginThrottle, type SaslOptions } from '@ottla/base'
 import {
+  ANONYMOUS,
   oauthBearerMechanism,
   plainMechanism,
   type SaslMechanism,
@@ -105,8 +106,14 @@ export function peerAuthenticator(
 }
 
 /** Local users are those that the cluster itself defines: super users, and users with a PLAIN or SCRAM password. */
-function localUserCheck(config: BrokerConfig, image: () => MetadataImage): (name: string) => boolean {
-  const configured = new Set([...authorizerSettings(config).superUsers, ...plainUsersOf(config)])
+export function localUserCheck(config: BrokerConfig, image: () => MetadataImage): (name: string) => boolean {
+  const configured = new Set([...authorizerSettings(config).superUsers, ...plainUsersOf(config), ANONYMOUS])
+  // Controllers authorize forwarded requests, and may have super users that this broker does not list. Its own identity
+  // there is usually one of them: its SASL user, or ANONYMOUS on a listener without authentication.
+  for (const listener of config.controllerListenerNames) {
+    const username = jaasOf(config, listener, config.text('sasl.mechanism.controller.protocol')!)?.get('username')
+    if (username !== undefined) configured.add(`User:${username}`)
+  }
   return (name) =>
     configured.has(`User:${name}`) ||
     [...SCRAM_CODES.values()].some((code) => image().scram.credential(code, name) !== undefined)

@@ -26,7 +26,7 @@ export function tokenCheckOf(
   const reasonToDeny = (name: string): string | null => {
     if (denied.has(`User:${name}`)) return `User:${name} is in ${DENIED_TOKEN_PRINCIPALS_KEY}`
     if (deniesLocalUsers && isLocalUser(name)) {
-      return `User:${name} is a super user or has a password, and ${DENY_LOCAL_USERS_KEY}=true`
+      return `User:${name} is a super user, has a password or is reserved, and ${DENY_LOCAL_USERS_KEY}=true`
     }
     return null
   }

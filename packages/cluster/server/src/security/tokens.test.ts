@@ -7,9 +7,11 @@ import type { AddressInfo } from 'node:net'
 import { type Clock, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import type { TokenCheck } from '@ottla/dispatch'
+import { BrokerConfig, MetadataImage } from '@ottla/metadata'
 import { exportJWK, exportSPKI, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
+import { localUserCheck } from './sasl-settings.ts'
 import { addressOf, loginAs, startSecured, WITH_USERS } from './secured.test-support.ts'
 import { signedTokens } from './signed-tokens.ts'
 
@@ -93,6 +95,27 @@ it('can deny tokens for all super users and users with a password, including tho
   await using admin = loginAs(strict, 'admin')
   await admin.admin().users.setPassword('etl', { password: 'secret' })
   await expect.poll(() => logIn('etl')).toBeNull()
+})
+
+it.each([
+  ['SASL_PLAINTEXT', 'broker'],
+  ['PLAINTEXT', 'ANONYMOUS'],
+])("a broker's identity at an isolated %s controller is a local user", (protocol, name) => {
+  const properties = {
+    'process.roles': 'broker',
+    'node.id': '2',
+    listeners: 'CLIENTS://127.0.0.1:9092',
+    'inter.broker.listener.name': 'CLIENTS',
+    'controller.listener.names': 'CONTROLLER',
+    'controller.quorum.bootstrap.servers': '127.0.0.1:9093',
+    'listener.security.protocol.map': `CLIENTS:SASL_PLAINTEXT,CONTROLLER:${protocol}`,
+    'sasl.mechanism.controller.protocol': 'PLAIN',
+    'listener.name.controller.plain.sasl.jaas.config':
+      'org.apache.kafka.common.security.plain.PlainLoginModule required username="broker" password="secret";',
+    ...SASL,
+  }
+  const isLocalUser = localUserCheck(new BrokerConfig(new Map(Object.entries(properties))), () => MetadataImage.EMPTY)
+  expect([name, 'bob'].filter(isLocalUser)).toEqual([name])
 })
 
 it.each(['admin', 'User:*', 'User:a,User:b'])('rejects %s as the list of denied principals', async (list) => {
