@@ -178,7 +178,7 @@ export const stages: readonly Stage[] = [
     ],
     relatedTo: [...APP, 'packages/services/console/'],
   }),
-  interop('console/charts', 30, { covers: ['packages/services/console/'], relatedTo: SQL }),
+  interop('console/charts', 60, { covers: ['packages/services/console/'], relatedTo: SQL }),
   interop('console/editor', 30, { covers: ['packages/services/console/'], relatedTo: SQL }),
   interop('console/sql', 40, { requiredBy: [...SQL, 'packages/services/console/'] }),
   interop('gateway/brokers', 40, { requiredBy: GATEWAY }),
