@@ -13,7 +13,7 @@ import { LogWriter } from './append/log-writer.ts'
 import type { UnwrittenBudget } from './append/unwritten-budget.ts'
 import { type Cleanable, findCleanable } from './cleaner/cleanable.ts'
 import { Compaction, type CompactionOptions, type CompactionResult } from './cleaner/compaction.ts'
-import type { ListedSegment } from './directory/segment-inventory.ts'
+import { type ListedSegment, listSegments } from './directory/segment-inventory.ts'
 import type { EpochEnd } from './leader-epochs.ts'
 import { LogCore, UNSET } from './log-core.ts'
 import { LogMove, type LogMoveOptions } from './manager/log-move.ts'
@@ -31,7 +31,6 @@ import { LogRetention } from './retention/log-retention.ts'
 import { LogTruncator } from './retention/log-truncator.ts'
 import { preserveTruncatedRecords } from './retention/preserve-truncated.ts'
 import { finishSegmentFiles } from './segment/segment-files.ts'
-import { abortedChecksum } from './segment/transaction-index.ts'
 import { isUnreadableSector } from './segment/unreadable-sectors.ts'
 import type {
   AbortedTransaction,
@@ -257,13 +256,21 @@ export class PartitionLog {
   get unwrittenBudget(): UnwrittenBudget | undefined {
     return this.#log.options.shared?.unwrittenBudget
   }
-  /** See `SegmentInventory`. */
-  listSegments(): ListedSegment[] {
-    return this.#log.segments.all.map(({ baseOffset, size, aborted }) => ({
-      baseOffset,
-      size,
-      abortedChecksum: abortedChecksum(aborted),
-    }))
+  /** See `SegmentInventory`. null while its entries must stay as they are, for example as evidence of damage. */
+  listSegments(): ListedSegment[] | null {
+    const { segments, lease, state, config, offsets, isTiered, localStartOffset } = this.#log
+    if (lease.holder !== null || this.damage !== null || this.#anomalies.length > 0) return null
+    if (isTiered && this.remote?.endOffset == null) return null
+    return listSegments(
+      segments.all.filter(({ finished }) => finished || state === 'closed'),
+      isTiered ? this.remote!.uploadedEnd(localStartOffset) : localStartOffset,
+      // Compaction may be enabled while the broker is down.
+      state === 'closed' || config.cleanupCompact || offsets.cleanedOffset !== null,
+    )
+  }
+  /** The base offsets of the segments that follow lost records. */
+  get gapEnds(): number[] {
+    return this.#files.gapEnds
   }
   get segmentCount(): number {
     return this.#log.segments.all.length

@@ -13,7 +13,7 @@ import type { LostOffsets, RecordSummary } from '@ottla/protocol'
 import type { TailBudget } from './append/tail-budget.ts'
 import type { UnwrittenBudget } from './append/unwritten-budget.ts'
 import type { DiskSpaceGuard } from './directory/disk-space-guard.ts'
-import type { ListedSegments } from './directory/segment-inventory.ts'
+import type { ListedSegment } from './directory/segment-inventory.ts'
 import type { TruncatedRecords } from './directory/truncated-records.ts'
 import type { WriteAheadLog } from './wal/write-ahead-log.ts'
 
@@ -295,7 +295,9 @@ export interface OpenLogOptions {
   readonly cleanedOffset?: number
   /** True if the last stop was clean, so that the segments do not have to be read. Default: false. */
   readonly cleanShutdown?: boolean
-  readonly inventory?: ListedSegments
+  readonly inventory?: readonly ListedSegment[]
+  /** See `SegmentInventory.withdraw`. The log calls it under the lease, before it changes finished segments. */
+  readonly withdrawSegments?: (from: number, to: number) => Promise<void>
   /** True if another broker has a replica, so that a doubtful log can be copied again. Default: false. */
   readonly isReplicated?: boolean
   /** True if recovery also reads the segments below the recovery point. Default: false. */

@@ -21,6 +21,7 @@ export async function replaceSegments(
   cleaned: Segment,
 ): Promise<boolean> {
   if (!log.segments.isCurrent(snapshot, old)) return false
+  await log.options.withdrawSegments?.(cleaned.baseOffset, old.at(-1)!.baseOffset + 1)
   // The tail includes removed records, and the new transaction index no longer says which of those were aborted.
   log.tail.dropSegments(old)
   try {

@@ -82,7 +82,7 @@ export class LogDir {
       const dir = new LogDir(options, lock, meta, marker)
       await checkWalVersion(disk, path)
       await dir.losses.load()
-      await dir.inventory.load(marker?.brokerEpoch ?? -1)
+      await dir.inventory.load()
       if (marker !== null) {
         await disk.remove(`${path}/${CLEAN_SHUTDOWN_FILE}`)
         await disk.syncDir(path)

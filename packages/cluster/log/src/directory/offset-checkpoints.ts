@@ -29,9 +29,18 @@ export class OffsetCheckpoints {
    * the directory offline.
    */
   async write(dir: LogDir, name: CheckpointName): Promise<void> {
+    await this.#ifOnline(dir, () => dir.writeCheckpoint(name, () => this.#entries(dir, name)))
+  }
+
+  /** See `SegmentInventory.save`. Errors are handled as in `write`. */
+  async writeInventory(dir: LogDir, brokerEpoch = -1): Promise<void> {
+    await this.#ifOnline(dir, () => dir.inventory.save(() => this.#logs.listSegments(dir), brokerEpoch))
+  }
+
+  async #ifOnline(dir: LogDir, write: () => Promise<void>): Promise<void> {
     if (!dir.online) return
     try {
-      await dir.writeCheckpoint(name, () => this.#entries(dir, name))
+      await write()
     } catch (error) {
       if (!isNoSpace(error)) this.#onFailure(dir, error as Error)
       throw error
@@ -70,6 +79,7 @@ export class OffsetCheckpoints {
   /** Call this and wait for it before a log is created in `dir`. Throws DiskError. */
   async prepareNew(dir: LogDir): Promise<void> {
     if (!this.#outdated.has(dir)) return
+    await this.writeInventory(dir)
     for (const name of ALL_CHECKPOINTS) await this.write(dir, name)
     this.#outdated.delete(dir)
   }

@@ -1,11 +1,13 @@
 /**
- * Lists the segments of a directory's logs, because Kafka's files cannot show that some of them are gone: a missing
+ * Lists segments of a directory's logs, because Kafka's files cannot show that some of them are gone: a missing
  * transaction index means that nothing was aborted, and a missing segment looks like the work of the cleaner.
  *
- * A clean shutdown lists all segments. That list is complete only beside the shutdown marker of the same broker epoch.
- * A running broker lists those with aborted transactions, where an outdated entry merely costs a scan.
+ * The list is refreshed periodically, and a log withdraws an entry before it changes that segment, so the list also
+ * holds after a crash. Apache Kafka withdraws nothing, which is why the list is tied to the broker epoch that wrote it.
  */
-import { type Disk, Mutex, readWhole, replaceWhole } from '@ottla/base'
+import { type Disk, Mutex, parentOf, readWhole, replaceWhole } from '@ottla/base'
+import type { Segment } from '../segment/segment.ts'
+import { abortedChecksum } from '../segment/transaction-index.ts'
 import { isNoSpace } from './no-space.ts'
 import { decodeVersionedFile, encodeVersionedFile } from './versioned-file.ts'
 
@@ -17,24 +19,36 @@ export interface ListedSegment {
   readonly size: number
   /** Of the transaction index. null if the segment has none. */
   readonly abortedChecksum: number | null
+  /** True if the segment must exist, unless the log start has passed it. */
+  readonly isRequired: boolean
 }
 
-export interface ListedSegments {
-  /** In order. */
-  readonly segments: readonly ListedSegment[]
-  /** True if each of them must still exist. */
-  readonly isComplete: boolean
-}
-
-/** Pairs of `topic-partition` and its segments. */
+/** Pairs of `topic-partition` and its segments, in order. */
 type Listing = readonly (readonly [string, readonly ListedSegment[]])[]
+
+/**
+ * The entries for a log that needs its local records from `startOffset` on. Without compaction, recovery notices any
+ * gap between segments, so only the first one is required.
+ */
+export function listSegments(segments: readonly Segment[], startOffset: number, isCompacted: boolean): ListedSegment[] {
+  const entries: ListedSegment[] = []
+  let hasFirst = false
+  for (const { baseOffset, nextOffset, size, aborted, finished } of segments) {
+    const isRequired = finished && size > 0 && nextOffset > startOffset && (isCompacted || !hasFirst)
+    if (isRequired) hasFirst = true
+    if (isRequired || aborted.length > 0) {
+      entries.push({ baseOffset, size, abortedChecksum: abortedChecksum(aborted), isRequired })
+    }
+  }
+  return entries
+}
 
 export class SegmentInventory {
   readonly #disk: Disk
   readonly #path: string
   readonly #mutex = new Mutex()
-  #loaded: ReadonlyMap<string, readonly ListedSegment[]> = new Map()
-  #isComplete = false
+  #logs: ReadonlyMap<string, readonly ListedSegment[]> = new Map()
+  #brokerEpoch = -1
   /** null if there is no file. */
   #content: Buffer | null = null
 
@@ -43,37 +57,71 @@ export class SegmentInventory {
     this.#path = `${logDir}/${INVENTORY_FILE}`
   }
 
-  /** `cleanEpoch` is from the shutdown marker, or -1. Throws DiskError and UnsupportedFormatError. */
-  async load(cleanEpoch: number): Promise<void> {
+  /** Throws DiskError and UnsupportedFormatError. */
+  async load(): Promise<void> {
     this.#content = await readWhole(this.#disk, this.#path)
     if (this.#content === null) return
     const stored = decodeVersionedFile<{ brokerEpoch: number; logs: Listing }>(this.#path, this.#content, VERSION)
-    this.#loaded = new Map(stored?.logs)
-    this.#isComplete = cleanEpoch >= 0 && stored?.brokerEpoch === cleanEpoch
+    this.#logs = new Map(stored?.logs)
+    this.#brokerEpoch = stored?.brokerEpoch ?? -1
   }
 
-  /** As of the startup. */
-  of(partition: string): ListedSegments {
-    return { segments: this.#loaded.get(partition) ?? [], isComplete: this.#isComplete }
+  /** Call this before `of`. The checksums of another epoch stay, because an outdated one merely costs a scan. */
+  validate(lastBrokerEpoch: number): void {
+    if (lastBrokerEpoch >= 0 && lastBrokerEpoch === this.#brokerEpoch) return
+    const asOptional = (segment: ListedSegment): ListedSegment => ({ ...segment, isRequired: false })
+    this.#logs = new Map(Array.from(this.#logs, ([name, segments]) => [name, segments.map(asOptional)]))
   }
 
-  /** `brokerEpoch` is -1 unless the logs are closed. Does nothing on a full disk. Throws DiskError. */
-  async save(all: Listing, brokerEpoch: number): Promise<void> {
-    const hasAborted = ({ abortedChecksum }: ListedSegment): boolean => abortedChecksum !== null
-    const logs = all
-      .map(
-        ([name, segments]) => [name, brokerEpoch >= 0 ? segments : segments.slice(0, -1).filter(hasAborted)] as const,
-      )
-      .filter(([, segments]) => segments.length > 1 || segments.some(hasAborted))
-    const content = encodeVersionedFile(VERSION, { brokerEpoch, logs })
-    await this.#mutex.runExclusive(async () => {
-      if (this.#content?.equals(content) ?? logs.length === 0) return
-      try {
-        await replaceWhole(this.#disk, this.#path, content)
-        this.#content = content
-      } catch (error) {
-        if (!isNoSpace(error)) throw error
-      }
+  of(partition: string): readonly ListedSegment[] {
+    return this.#logs.get(partition) ?? []
+  }
+
+  /**
+   * Replaces the list. `list` is called when the write begins, and must name every log that remains in the directory.
+   * A `brokerEpoch` of -1 keeps the previous one. Needs no disk space. Throws DiskError.
+   */
+  save(list: () => Listing, brokerEpoch: number): Promise<void> {
+    return this.#mutex.runExclusive(async () => {
+      if (brokerEpoch >= 0) this.#brokerEpoch = brokerEpoch
+      const logs = new Map(list())
+      const isWritten = await this.#write(logs)
+      if (!isWritten && [...this.#logs.keys()].some((name) => !logs.has(name))) await this.#remove()
     })
+  }
+
+  /** Durably removes the entries with base offsets from `from` up to `to`. Needs no disk space. Throws DiskError. */
+  withdraw(partition: string, from: number, to: number): Promise<void> {
+    return this.#mutex.runExclusive(async () => {
+      const segments = this.of(partition)
+      const kept = segments.filter(({ baseOffset, isRequired }) => !isRequired || baseOffset < from || baseOffset >= to)
+      if (kept.length === segments.length) return
+      if (!(await this.#write(new Map(this.#logs).set(partition, kept)))) await this.#remove()
+    })
+  }
+
+  /** Resolves to false on a full disk. */
+  async #write(all: ReadonlyMap<string, readonly ListedSegment[]>): Promise<boolean> {
+    const logs = [...all].filter(([, segments]) => segments.length > 0)
+    const content = encodeVersionedFile(VERSION, { brokerEpoch: this.#brokerEpoch, logs })
+    if (this.#content?.equals(content) ?? logs.length === 0) return true
+    try {
+      await replaceWhole(this.#disk, this.#path, content)
+    } catch (error) {
+      if (!isNoSpace(error)) throw error
+      // If only the flush of the directory has failed, either version may survive a power loss.
+      if ((await readWhole(this.#disk, this.#path))?.equals(content) === true) await this.#remove()
+      return false
+    }
+    this.#content = content
+    this.#logs = new Map(logs)
+    return true
+  }
+
+  async #remove(): Promise<void> {
+    await this.#disk.remove(this.#path)
+    await this.#disk.syncDir(parentOf(this.#path))
+    this.#content = null
+    this.#logs = new Map()
   }
 }

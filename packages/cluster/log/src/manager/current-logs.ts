@@ -2,6 +2,7 @@
 import type { Metrics } from '@ottla/base'
 import { DirectoryNames } from '../directory/case-collisions.ts'
 import type { CheckpointName, LogDir } from '../directory/log-dir.ts'
+import type { ListedSegment } from '../directory/segment-inventory.ts'
 import type { PartitionLog } from '../partition-log.ts'
 
 export interface CurrentLog {
@@ -48,15 +49,11 @@ export class CurrentLogs {
     return this.#byName.values()
   }
 
-  /** See `SegmentInventory.save`. A log that is not open keeps its entries from the startup. */
-  async saveInventory(dir: LogDir, brokerEpoch: number): Promise<void> {
-    const open = [...this.#byName]
-      .filter(([, current]) => current.dir === dir)
-      .map(([name, { log }]) => [name, log.listSegments()] as const)
-    const unopened = [...this.unopened]
-      .filter(([name, log]) => log.dir === dir && dir.inventory.of(name).isComplete)
-      .map(([name]) => [name, dir.inventory.of(name).segments] as const)
-    if (dir.online) await dir.inventory.save([...open, ...unopened], brokerEpoch)
+  /** The input of `SegmentInventory.save`. A log that is not open keeps its entries. */
+  listSegments(dir: LogDir): [string, readonly ListedSegment[]][] {
+    return [...this.#byName, ...this.unopened]
+      .filter(([, found]) => found.dir === dir)
+      .map(([name]) => [name, this.get(name)?.log.listSegments() ?? dir.inventory.of(name)])
   }
 
   ofTopic(topic: string): Iterable<PartitionLog> {

@@ -99,5 +99,10 @@ export function remoteEndOf({ isTiered, remote }: PartitionLog): number | null {
 
 function expectedOf({ log, loaded }: CurrentLog): ExpectedLog {
   if (log.state === 'corrupt') return expectedByCheckpoints(loaded)
-  return { logStartOffset: log.logStartOffset, endOffset: log.writtenOffset, cleanedOffset: log.cleanedOffset ?? 0 }
+  return {
+    logStartOffset: log.logStartOffset,
+    endOffset: log.writtenOffset,
+    cleanedOffset: log.cleanedOffset ?? 0,
+    gapEnds: log.gapEnds,
+  }
 }

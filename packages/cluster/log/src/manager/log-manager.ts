@@ -44,6 +44,8 @@ export interface LogManagerOptions {
   readonly assignmentOf?: (
     partition: PartitionName,
   ) => { readonly topicId: Uuid; readonly isSoleReplica: boolean } | null
+  /** The epoch of the broker's last registration, according to the metadata at startup. */
+  readonly registeredEpoch?: number | undefined
   /** True if loading this log can be deferred to `openLater`. Only consulted after a clean shutdown. Default: false. */
   readonly mayOpenLater?: (partition: PartitionName) => boolean
   readonly world: LogWorld
@@ -74,7 +76,6 @@ export interface LogManagerOptions {
 const DEFAULT_RETENTION_CHECK_MS = 300_000
 /** While a disk is full, retention runs at this interval in ms. Removing expired segments frees space for appends. */
 const FULL_DISK_CHECK_MS = 5_000
-const INVENTORY_INTERVAL_MS = 5_000
 const READ_BUFFER_EXPIRY_MS = 60_000
 const DEFAULT_CHECKPOINT_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5_000
@@ -388,6 +389,7 @@ export class LogManager {
     const offsets = checkpointedOffsets(current)
     try {
       await salvageLog(this.#options.world, log.dir, plan, { id: topicId, remoteEndOffset: () => remoteEndOf(log) })
+      await dir.inventory.withdraw(name, 0, Infinity)
     } finally {
       const reopened = await this.#openExisting(dir, { topic, partition, name, offsets }, false).catch(failDirectory)
       this.#logs.replace({ log: reopened, dir, loaded: offsets })
@@ -404,7 +406,7 @@ export class LogManager {
   }
 
   /** Starts the periodic tasks, and continues interrupted moves. */
-  start(): void {
+  start(brokerEpoch: () => number = () => -1): void {
     const options = this.#options
     const scheduler = this.#scheduler
     for (const { name, dir, path } of this.#interruptedMoves.splice(0)) {
@@ -422,10 +424,11 @@ export class LogManager {
       for (const { state } of this.logs()) if (state === 'full') return await this.#runRetention()
     })
     for (const dir of this.dirs) {
-      scheduler.every(INVENTORY_INTERVAL_MS, () => this.#logs.saveInventory(dir, -1))
       scheduler.every(
         () => this.#recoveryPointIntervalMs(dir),
         async () => {
+          // Recovery reads no segment below the recovery point, so the inventory must describe them first.
+          await this.#checkpoints.writeInventory(dir, brokerEpoch())
           await this.#checkpoints.writeIfSpace(dir, 'recovery-point-offset-checkpoint')
           await this.losses.save([dir])
         },
@@ -503,7 +506,7 @@ export class LogManager {
     // A withheld copy was never closed.
     const isClean = closed.every(Boolean) && this.#moveMarkers.withheldIn(dir).length === 0
     const isWritten = await this.#checkpoints.writeAll(dir)
-    await this.#logs.saveInventory(dir, brokerEpoch)
+    await this.#checkpoints.writeInventory(dir, brokerEpoch)
     if (!isWritten) this.#warnOfSlowStartup(dir)
     else if (isClean) await dir.writeCleanShutdown(brokerEpoch)
   }
@@ -531,6 +534,7 @@ export class LogManager {
   }
 
   async #load({ dir, partitions, missing, deleted, future }: FoundLogs): Promise<void> {
+    dir.inventory.validate((dir.hasCrashed ? this.#options.registeredEpoch : dir.cleanShutdown?.brokerEpoch) ?? -1)
     for (const found of future) this.#interruptedMoves.push({ ...found, dir })
     const withheld = this.#moveMarkers.withheldIn(dir)
     for (const path of deleted) this.#deleter.removeLater(dir, path, 0)
@@ -616,7 +620,7 @@ export class LogManager {
     const log = await PartitionLog.open({
       ...this.#openOptions(dir, found),
       ...(this.#options.isTiered?.(found.topic) === true && { isTiered: true }),
-      ...this.#knownAtStartup(dir, found, cleanShutdown),
+      ...this.#knownAtStartup(dir, found),
       cleanShutdown,
       beforePossibleLoss,
       ...(recoveryPoint === undefined ? {} : { recoveryPoint }),
@@ -634,14 +638,12 @@ export class LogManager {
   #knownAtStartup(
     dir: LogDir,
     found: FoundPartition,
-    cleanShutdown: boolean,
   ): Pick<OpenLogOptions, 'currentTopicId' | 'isReplicated' | 'inventory'> {
     const assignment = this.#options.assignmentOf?.(found)
-    const { segments, isComplete } = dir.inventory.of(found.name)
     return {
       currentTopicId: assignment?.topicId ?? null,
       isReplicated: assignment?.isSoleReplica === false,
-      inventory: { segments, isComplete: isComplete && cleanShutdown },
+      inventory: dir.inventory.of(found.name),
     }
   }
 
@@ -696,6 +698,7 @@ export class LogManager {
       truncatedRecords: this.#truncatedRecords.get(dir)!,
       onFailure: (error) => this.#dirFailed(dir, error),
       onConditionChanged: () => this.#options.onChanged?.({ topic, partition }),
+      withdrawSegments: (from, to) => dir.inventory.withdraw(`${topic}-${partition}`, from, to),
       persistLogStart: () => this.#checkpoints.write(dir, 'log-start-offset-checkpoint'),
       persistCleanedOffset: () => this.#checkpoints.write(dir, 'cleaner-offset-checkpoint'),
       persistRecoveryPoint: () => this.#checkpoints.lowerEnd(dir, `${topic}-${partition}`),

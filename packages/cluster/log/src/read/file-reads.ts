@@ -35,6 +35,10 @@ export class FileReads {
     this.#gapEnds.add(baseOffset)
   }
 
+  get gapEnds(): number[] {
+    return [...this.#gapEnds]
+  }
+
   async read(request: FileRead): Promise<ReadResult> {
     const log = this.#log
     const { offset, maxBytes, limitOffset, minOneBatch } = request

@@ -1,5 +1,5 @@
 /** The segments in a partition's directory, from the names and sizes of the files. Their content is not read yet. */
-import type { ListedSegments } from '../directory/segment-inventory.ts'
+import type { ListedSegment } from '../directory/segment-inventory.ts'
 import { LOG_SUFFIX, segmentFileName, TXN_INDEX_SUFFIX } from '../segment/format.ts'
 import { Segment } from '../segment/segment.ts'
 import { abortedChecksum, decodeAborted } from '../segment/transaction-index.ts'
@@ -15,11 +15,11 @@ export interface FoundSegments {
 export async function findSegments(
   files: PartitionFiles,
   nowMs: number,
-  inventory: ListedSegments | undefined,
+  inventory: readonly ListedSegment[] = [],
 ): Promise<FoundSegments> {
   const bases = files.offsetsOf(LOG_SUFFIX)
   const segments: Segment[] = []
-  const listedByBase = new Map(inventory?.segments.map((listed) => [listed.baseOffset, listed]))
+  const listedByBase = new Map(inventory.map((listed) => [listed.baseOffset, listed]))
   const damaged = new Set<Segment>()
   for (const [i, base] of bases.entries()) {
     const stat = await files.disk.stat(files.path(segmentFileName(base, LOG_SUFFIX)))

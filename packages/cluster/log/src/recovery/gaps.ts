@@ -70,21 +70,21 @@ export function findUnconfirmedStart(
 /** Puts an empty segment in the place of each listed one that has vanished together with its indexes. */
 export async function restoreListed(
   files: PartitionFiles,
-  { inventory, logStartOffset = 0 }: OpenLogOptions,
-  isTiered: boolean,
+  { inventory = [], logStartOffset = 0 }: OpenLogOptions,
+  epochs: LeaderEpochs,
 ): Promise<Anomaly[]> {
-  if (inventory?.isComplete !== true) return []
+  const start = Math.max(logStartOffset, epochs.entries[0]?.startOffset ?? 0)
   const bases = files.offsetsOf(LOG_SUFFIX)
   const gaps: Anomaly[] = []
-  for (const { baseOffset: from, size } of inventory.segments) {
-    if (size === 0 || files.has(from, LOG_SUFFIX)) continue
-    const previous = bases.findLast((base) => base < from)
-    const to = bases.find((base) => base > from)
-    if (to === undefined || to <= logStartOffset) continue
-    // The first local segments may be in the object store, and another replica's files may be divided differently.
-    const isAccountedFor =
-      previous === undefined ? isTiered : files.has(from, TIME_INDEX_SUFFIX) || (await covers(files, previous, from))
-    if (isAccountedFor) continue
+  for (const { baseOffset, isRequired } of inventory) {
+    if (!isRequired || files.has(baseOffset, LOG_SUFFIX)) continue
+    const previous = bases.findLast((base) => base < baseOffset)
+    const to = bases.find((base) => base > baseOffset)
+    const from = Math.max(baseOffset, start)
+    if (to === undefined || to <= from) continue
+    // `findGaps` reports a segment whose indexes remain. Files restored from another replica may be divided differently.
+    if (previous !== undefined && (files.has(baseOffset, TIME_INDEX_SUFFIX) || (await covers(files, previous, from))))
+      continue
     await files.addEmpty(segmentFileName(from, LOG_SUFFIX))
     gaps.push({ problem: `the segments from offset ${from} to ${to} are missing`, mayBeCompaction: false, gapEnd: to })
   }
@@ -105,8 +105,11 @@ async function covers(files: PartitionFiles, baseOffset: number, offset: number)
 export async function findGaps(
   files: PartitionFiles,
   segments: readonly Segment[],
-  { logStartOffset = 0, cleanedOffset = 0 }: OpenLogOptions,
+  { logStartOffset = 0, cleanedOffset = 0, inventory = [] }: OpenLogOptions,
 ): Promise<Anomaly[]> {
+  const requiredSizes = new Map(
+    inventory.map(({ baseOffset, size, isRequired }) => [baseOffset, isRequired ? size : 0]),
+  )
   const gaps: Anomaly[] = []
   for (const segment of segments.slice(0, -1)) {
     const { baseOffset, nextOffset } = segment
@@ -115,6 +118,8 @@ export async function findGaps(
     const problem = `the records from offset ${end} to ${nextOffset} are missing after segment ${baseOffset}`
     if (await isGapIndexed(files, baseOffset, end, nextOffset)) {
       gaps.push({ problem, mayBeCompaction: false, gapEnd: nextOffset, witness: segment })
+    } else if (segment.size < (requiredSizes.get(baseOffset) ?? 0)) {
+      gaps.push({ problem, mayBeCompaction: false, gapEnd: nextOffset })
     } else if (baseOffset >= cleanedOffset && nextOffset - end <= MAX_LEADING_GAP) {
       gaps.push({ problem, mayBeCompaction: true, gapEnd: nextOffset })
     }

@@ -116,7 +116,7 @@ async function restoreSegments(
   { epochs, logStartOffset }: EpochRecovery,
   isTiered: boolean,
 ): Promise<Anomaly[]> {
-  const listed = await restoreListed(files, options, isTiered)
+  const listed = await restoreListed(files, options, epochs)
   if (isTiered) return listed
   const start = (await restoreStart(files, epochs, logStartOffset)) ?? findUnconfirmedStart(files, options)
   return start === null ? listed : [...listed, start]

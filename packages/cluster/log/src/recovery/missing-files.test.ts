@@ -3,6 +3,8 @@ import { type Disk, DiskError, randomUuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { LogManager } from '../manager/log-manager.ts'
+import type { PartitionLog } from '../partition-log.ts'
+import type { RemoteLog } from '../remote/remote-log.ts'
 import { segmentFileName } from '../segment/format.ts'
 import { batch, CLIENT, formatLogDirs, makeWorld, readValues, startLogManager } from '../testkit.test-support.ts'
 
@@ -10,15 +12,15 @@ const segment = (base: number, suffix = '.log'): string => `/logs/t-0/${segmentF
 const LONG = 'x'.repeat(10_000)
 
 /** The segments begin at 0, 2 and 4. The second one holds an aborted transaction. */
-async function stoppedLog(stop: string) {
+async function stoppedLog(stop: string, lastStep?: (log: PartitionLog, manager: LogManager) => Promise<unknown>) {
   const world = makeWorld()
   const { clock, sim } = world
   const topicId = randomUuid(world.random)
-  const start = async (isSoleReplica = true) => {
+  const start = async (isSoleReplica = true, registeredEpoch = 7) => {
     const manager = await startLogManager(
       world,
       { cleanupCompact: true },
-      { assignmentOf: () => ({ topicId, isSoleReplica }) },
+      { assignmentOf: () => ({ topicId, isSoleReplica }), registeredEpoch },
     )
     manager.reportAnomalies()
     return manager
@@ -33,8 +35,9 @@ async function stoppedLog(stop: string) {
   log.appendEndTxnMarker({ ...producer, committed: false, coordinatorEpoch: 0, leaderEpoch: 0 })
   log.roll()
   for (const value of [LONG, 'd']) log.append(batch([value]), CLIENT)
-  manager.start()
-  await clock.runFor(5001)
+  manager.start(() => 7)
+  await clock.runFor(1001)
+  if (lastStep !== undefined) await clock.drive(lastStep(log, manager))
   if (stop === 'clean') await clock.drive(manager.shutdown(7))
   sim.kill()
   return {
@@ -66,18 +69,28 @@ it.for(['clean', 'unclean'])('a transaction index with a changed producer id is 
 })
 
 it.for([
-  ['the first segment and the epochs', /0{20}\.|leader-epoch/, { from: 0, to: 2 }],
-  ['a middle segment', /0{19}2\./, { from: 2, to: 4 }],
-] as const)('a compacted log that has lost %s with all indexes is damaged', async ([, pattern, lost]) => {
-  const t = await stoppedLog('clean')
-  t.deleteAll(pattern)
-  const manager = await t.start()
-  expect(manager.get('t', 0)).toMatchObject({ logStartOffset: 0, damage: expect.stringContaining('missing') as string })
-  const read = async () => await manager.get('t', 0)!.read(lost.from, 1000)
-  expect((await t.clock.drive(read())).errorCode).toBe(ErrorCode.CORRUPT_MESSAGE)
-  expect(await t.salvage(manager)).toEqual([lost])
-  expect((await t.clock.drive(read())).errorCode).toBe(ErrorCode.NONE)
-})
+  ['the first segment and the epochs', 'clean', /0{20}\.|leader-epoch/, { from: 0, to: 2 }],
+  ['the first segment and the epochs', 'unclean', /0{20}\.|leader-epoch/, { from: 0, to: 2 }],
+  ['a middle segment', 'clean', /0{19}2\./, { from: 2, to: 4 }],
+  ['a middle segment', 'unclean', /0{19}2\./, { from: 2, to: 4 }],
+] as const)(
+  'a compacted log that has lost %s with all indexes is damaged (%s stop)',
+  async ([, stop, pattern, lost]) => {
+    const t = await stoppedLog(stop)
+    t.deleteAll(pattern)
+    // The evidence must survive a restart.
+    await t.clock.drive((await t.start()).shutdown(8))
+    const manager = await t.start()
+    expect(manager.get('t', 0)).toMatchObject({
+      logStartOffset: 0,
+      damage: expect.stringContaining('missing') as string,
+    })
+    const read = async () => await manager.get('t', 0)!.read(lost.from, 1000)
+    expect((await t.clock.drive(read())).errorCode).toBe(ErrorCode.CORRUPT_MESSAGE)
+    expect(await t.salvage(manager)).toEqual([lost])
+    expect((await t.clock.drive(read())).errorCode).toBe(ErrorCode.NONE)
+  },
+)
 
 it('segments that another broker has merged or removed since the clean shutdown are not missing', async () => {
   const merged = await stoppedLog('clean')
@@ -90,10 +103,63 @@ it('segments that another broker has merged or removed since the clean shutdown 
   }
 })
 
+it('segments that another broker has removed before its own crash are not missing', async () => {
+  const t = await stoppedLog('unclean')
+  t.deleteAll(/0{19}2\./)
+  expect((await t.start(true, 8)).get('t', 0)!.damage).toBeNull()
+})
+
+it('a compacted segment that was cut at a batch boundary is damaged, although its indexes are gone', async () => {
+  const t = await stoppedLog('unclean')
+  t.sim.corrupt(segment(0), (bytes) => bytes.subarray(0, batch([LONG]).length))
+  t.deleteAll(/0{20}\.(time)?index/)
+  const manager = await t.start()
+  expect(await t.salvage(manager)).toEqual([{ from: 1, to: 2 }])
+  manager.reportAnomalies()
+  expect(manager.get('t', 0)!.damage).toBeNull()
+})
+
+const INTENDED_REMOVALS: Record<string, (log: PartitionLog, manager: LogManager) => Promise<unknown>> = {
+  retention: (log) => log.deleteSegmentsBelow(4),
+  compaction: (_log, manager) => manager.skipTime(),
+  'a restart of the log': (log) => log.truncateFullyAndStartAt(100),
+  'the recreation of the topic': async (log, manager) => {
+    await manager.delete([log])
+    await (await manager.create('t', 0, log.topicId!)).truncateFullyAndStartAt(100)
+  },
+}
+
+it.for(Object.keys(INTENDED_REMOVALS))(
+  'segments that %s has removed just before a crash are not missing',
+  async (name) => {
+    const t = await stoppedLog('unclean', (log, manager) => {
+      log.updateHighWatermark(6)
+      return INTENDED_REMOVALS[name]!(log, manager)
+    })
+    expect(t.sim.peek(segment(2))).toBeNull()
+    expect((await t.start()).get('t', 0)!.damage).toBeNull()
+  },
+)
+
+it.for([
+  { uploadedEnd: 4, localStartOffset: 4, damage: null },
+  { uploadedEnd: 2, localStartOffset: 2, damage: 'the segments from offset 2 to 4 are missing' },
+])('a tiered log needs only its segments from offset $uploadedEnd on', async ({ uploadedEnd, ...expected }) => {
+  const t = await stoppedLog('clean')
+  const start = () => startLogManager(t, { remoteStorage: true })
+  const uploader = await start()
+  uploader.get('t', 0)!.remote = { endOffset: uploadedEnd, uploadedEnd: () => uploadedEnd } as unknown as RemoteLog
+  await t.clock.drive(uploader.shutdown(8))
+  t.deleteAll(/0{19}[02]\./)
+  const manager = await start()
+  manager.reportAnomalies()
+  expect(manager.get('t', 0)).toMatchObject(expected)
+})
+
 it('a replica that cannot confirm its log start after a crash must be repaired before it leads', async () => {
   const t = await stoppedLog('unclean')
   t.deleteAll(/0{20}\.|leader-epoch/)
-  expect((await t.start(false)).get('t', 0)!.damage).toContain('leader-epoch-checkpoint')
+  expect((await t.start(false, 8)).get('t', 0)!.damage).toContain('leader-epoch-checkpoint')
 })
 
 it('a salvage restores a lost abort marker from the transaction index', async () => {

@@ -17,9 +17,9 @@ const BATCH_BYTES = batch(['00']).length
 const TOPIC_ID = randomUuid(makeWorld(2).random)
 const segment = (base: number, suffix = '.log'): string => `/logs/t-0/${segmentFileName(base, suffix)}`
 
-async function start(world: TestWorld): Promise<LogManager> {
+async function start(world: TestWorld, cleanupCompact = false): Promise<LogManager> {
   const assignmentOf = () => ({ topicId: TOPIC_ID, isSoleReplica: true })
-  const manager = await startLogManager(world, { segmentBytes: 4 * BATCH_BYTES }, { assignmentOf })
+  const manager = await startLogManager(world, { segmentBytes: 4 * BATCH_BYTES, cleanupCompact }, { assignmentOf })
   manager.reportAnomalies()
   await manager.get('t', 0)?.scrub(async () => true)
   return manager
@@ -142,11 +142,12 @@ it('a salvage without disk space leaves the log as it was', async () => {
   expect(await salvage(world)).toEqual([5])
 })
 
-it('the end of a compacted segment counts as lost only if an index refers to it', async () => {
+it('the end of a compacted segment counts as lost only if another file refers to it', async () => {
   const world = await stoppedLog()
+  world.sim.deleteAtRest('/logs/ottla-segments')
   for (const base of [0, 4]) world.sim.truncateAtRest(segment(base), 3 * BATCH_BYTES)
   zero(4, 0, 1)(world.sim)
-  const manager = await start(world)
+  const manager = await start(world, true)
   expect((await manager.losses.assess(manager.get('t', 0)!, true))?.ranges).toEqual([{ from: 4, to: 5 }])
 })
 

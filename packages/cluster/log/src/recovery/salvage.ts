@@ -47,6 +47,8 @@ export interface ExpectedLog {
   readonly endOffset: number
   /** Compaction may have left gaps in the segments below this offset. */
   readonly cleanedOffset: number
+  /** The ends of the gaps that are known not to result from compaction. */
+  readonly gapEnds?: readonly number[]
 }
 
 export interface SalvagePlan extends ExpectedLog {
@@ -176,7 +178,7 @@ async function inspect(
   const name = segmentNameOf(files, baseOffset)
   const file = await files.disk.open(files.path(name), 'read')
   const size = file.openedSize
-  const isCompacted = baseOffset < expected.cleanedOffset
+  const isCompacted = baseOffset < expected.cleanedOffset && !expected.gapEnds?.some((end) => end === nextBaseOffset)
   const maxEndOffset = nextBaseOffset ?? (isQuarantined ? expected.endOffset : Infinity)
   let runs: IntactRun[]
   try {

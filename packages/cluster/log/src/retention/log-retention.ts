@@ -180,6 +180,8 @@ export class LogRetention {
     const isCheckpointed = await this.#checkpointLogStart()
     try {
       await this.#checkpointEpochs()
+      // In other logs, the epochs now show that the removal was intended.
+      if (log.isTiered) await log.options.withdrawSegments?.(0, first.baseOffset)
       for (const segment of dropped) {
         if (deleteDelayMs === 0) await log.removeFiles(segment)
         else await this.#removeLater(segment, deleteDelayMs)
@@ -219,7 +221,9 @@ export class LogRetention {
     } catch (error) {
       if (!isNoSpace(error)) throw error
       // Recovery can rebuild the epochs only from local batches.
-      if (!log.isTiered) await log.removeEpochs()
+      if (log.isTiered) return
+      await log.options.withdrawSegments?.(0, log.offsets.logStartOffset)
+      await log.removeEpochs()
     }
   }
 

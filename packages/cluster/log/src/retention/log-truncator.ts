@@ -36,6 +36,7 @@ export class LogTruncator {
     const { position, offset } = await this.#truncationPointOf(segment, from)
     // The batch began below the start of the log, so no record is left. A tiered log must get its history again.
     if (offset < log.localStartOffset) return await this.startAt(log.offsets.logStartOffset)
+    if (segment.finished) await log.options.withdrawSegments?.(segment.baseOffset, Infinity)
     await this.#lowerCheckpoints(offset)
     await this.#cut(segment, position, offset).catch(this.#failHalfway)
     if (log.state === 'online' && log.epochs.dirty) await log.writeEpochs()
@@ -59,6 +60,7 @@ export class LogTruncator {
   /** See `PartitionLog.truncateFullyAndStartAt`. */
   async startAt(offset: number, history?: RemoteHistory): Promise<void> {
     const log = this.#log
+    await log.options.withdrawSegments?.(0, Infinity)
     await this.#lowerCheckpoints(Math.min(offset, log.segments.first.baseOffset), 0)
     await this.#replaceSegments(offset, history).catch(this.#failHalfway)
     await log.writeEpochs()

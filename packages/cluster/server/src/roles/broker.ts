@@ -180,7 +180,7 @@ export class NodeBroker {
     closers.add('heartbeats', () => lifecycle.close())
     await failure.race(lifecycle.start())
     closers.add('cluster membership', () => this.#leave())
-    this.logs.start()
+    this.logs.start(() => this.broker.brokerEpoch)
     void this.broker.replicas.waiting.openAll()
     const flushMarkerPublisher = { name: 'other brokers', onMetadataUpdate: () => void writeFlushMarkers(this.broker) }
     loader.addPublisher(flushMarkerPublisher)
@@ -245,6 +245,7 @@ async function openLogs(
     dirs: storage.logDirs,
     configFor: (topic) => metadata.topicConfig(topic).log,
     isTiered: (topic) => wasTiered(image, topic),
+    registeredEpoch: image.cluster.broker(config.nodeId)?.epoch,
     assignmentOf: ({ topic, partition }) => {
       const found = image.topics.topic(topic)
       const replicas = found?.partitions.get(partition)?.replicas ?? []
