@@ -19,6 +19,8 @@ export interface Cleanable {
 /** null if there is nothing to clean. */
 export async function findCleanable(log: LogCore): Promise<Cleanable | null> {
   if (!log.config.cleanupCompact || !log.readable || log.lease.holder === 'truncation') return null
+  // Compaction would make lost records look like removed ones.
+  if (log.damage !== null) return null
   const snapshot = log.segments.snapshot()
   const firstDirtyOffset = firstDirtyOffsetOf(log)
   const dirty = await dirtySegments(log, firstDirtyOffset)

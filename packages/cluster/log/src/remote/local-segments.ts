@@ -65,6 +65,8 @@ async function withFiles(
   nextOffset: number,
   use: (files: SegmentFiles) => Promise<void>,
 ): Promise<void> {
+  // A gap passes the checks below, and in the object store no other replica could fill it.
+  if (log.damage !== null) throw new Error(`the local log is damaged: ${log.damage}`)
   const { generation } = log.lease
   const isUnchanged = (): boolean => log.lease.isValid(generation) && !segment.replaced
   const path = segment.path(log.dir, LOG_SUFFIX)
