@@ -30,6 +30,7 @@ import { emptyReadResult } from './results.ts'
 import { LogRetention } from './retention/log-retention.ts'
 import { LogTruncator } from './retention/log-truncator.ts'
 import { preserveTruncatedRecords } from './retention/preserve-truncated.ts'
+import { LOG_SUFFIX } from './segment/format.ts'
 import { finishSegmentFiles } from './segment/segment-files.ts'
 import { isUnreadableSector } from './segment/unreadable-sectors.ts'
 import type {
@@ -582,6 +583,28 @@ export class PartitionLog {
   /** Reads the files and checks every batch. See `scrub`. Never rejects. */
   async scrub(pause: (bytes: number) => Promise<boolean>): Promise<void> {
     await scrub(this.#log, pause).catch((error: Error) => this.#log.onDiskError(error))
+  }
+
+  /**
+   * Takes the directory offline if another program has deleted the segment that is being written. Writes and flushes of
+   * an open file would keep succeeding, and their records would vanish with the process. Never rejects.
+   */
+  async failIfUnlinked(): Promise<void> {
+    const log = this.#log
+    const segment = log.segments.oldestUnfinished
+    const { generation } = log.lease
+    const isOpen = (): boolean =>
+      log.readable &&
+      log.lease.isValid(generation) &&
+      segment === log.segments.oldestUnfinished &&
+      segment.file !== null
+    if (!isOpen()) return
+    const path = segment.path(log.dir, LOG_SUFFIX)
+    try {
+      if ((await log.disk.stat(path)) === null) throw new DiskError('append to the deleted file', path, 'ENOENT')
+    } catch (error) {
+      if (isOpen()) log.onDiskError(error as Error)
+    }
   }
 
   /** Empties the log and restarts it at `offset`. `history` describes earlier records in the object store. */

@@ -198,8 +198,10 @@ export class StoredLog {
    * the high watermark stops at `flushedOffset`. Call this again after the flush.
    */
   commitTo(offset: number): void {
+    const previous = this.highWatermark
     this.assumeCommitted(offset)
     this.#checkpoint.advanceTo(this.highWatermark)
+    if (this.highWatermark > previous) void this.#log.failIfUnlinked()
   }
 
   /** Like `commitTo`, but only in memory. For tools that inspect records which the quorum may still truncate. */

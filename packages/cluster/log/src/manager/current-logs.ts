@@ -49,6 +49,10 @@ export class CurrentLogs {
     return this.#byName.values()
   }
 
+  inDir(dir: LogDir): PartitionLog[] {
+    return [...this.values()].filter((current) => current.dir === dir).map(({ log }) => log)
+  }
+
   /** The input of `SegmentInventory.save`. A log that is not open keeps its entries. */
   listSegments(dir: LogDir): [string, readonly ListedSegment[]][] {
     return [...this.#byName, ...this.unopened]

@@ -32,6 +32,7 @@ import { LogDeleter } from './log-deleter.ts'
 import { LogMover, type MovingLog } from './log-mover.ts'
 import { MoveMarkers } from './move-markers.ts'
 import { Scheduler } from './scheduler.ts'
+import { UNLINKED_FILE_CHECK_INTERVAL_MS, UnlinkedFileMonitor } from './unlinked-file-monitor.ts'
 
 export interface LogManagerOptions {
   /** Opened by the caller, who needs their ids first. */
@@ -424,6 +425,8 @@ export class LogManager {
       for (const { state } of this.logs()) if (state === 'full') return await this.#runRetention()
     })
     for (const dir of this.dirs) {
+      const monitor = new UnlinkedFileMonitor(() => this.#logs.inDir(dir))
+      scheduler.every(UNLINKED_FILE_CHECK_INTERVAL_MS, () => monitor.check())
       scheduler.every(
         () => this.#recoveryPointIntervalMs(dir),
         async () => {
@@ -472,7 +475,7 @@ export class LogManager {
     await this.flushMarkers.whenIdle()
     await this.losses.save()
     for (const dir of this.dirs) {
-      const logs = [...this.#logs.values()].filter((current) => current.dir === dir).map(({ log }) => log)
+      const logs = this.#logs.inDir(dir)
       try {
         await this.#close(dir, logs, brokerEpoch)
       } catch (error) {
@@ -749,7 +752,7 @@ export class LogManager {
     if (!dir.fail(error)) return
     this.#options.world.logger.log('error', 'log directory is offline', { dir: dir.path, problem: error.message })
     void this.#wals.get(dir)!.stop()
-    for (const { log, dir: logDir } of this.#logs.values()) if (logDir === dir) log.fail(error)
+    for (const log of this.#logs.inDir(dir)) log.fail(error)
     this.#options.onDirFailure?.(dir, error)
   }
 }

@@ -119,6 +119,28 @@ it('a compacted segment that was cut at a batch boundary is damaged, although it
   expect(manager.get('t', 0)!.damage).toBeNull()
 })
 
+it('a log with a gap is neither compacted nor uploaded, which would make the gap look intended', async () => {
+  const t = await stoppedLog('clean')
+  t.deleteAll(/0{19}2\./)
+  const log = (await t.start()).get('t', 0)!
+  log.updateHighWatermark(6)
+  expect.soft(await log.cleanable()).toBeNull()
+  await expect(log.localSegments()[1]!.withFiles(async () => {})).rejects.toThrow('damaged')
+})
+
+it.for([/t-0\//, /0{19}4\.log/])('appends stop once %s is deleted under a running broker', async (pattern) => {
+  const t = await stoppedLog('clean')
+  const manager = await t.start()
+  const log = manager.get('t', 0)!
+  manager.start()
+  log.append(batch(['e']), CLIENT)
+  await t.clock.runFor(1500)
+  for (const path of t.sim.paths().filter((path) => pattern.test(path))) await t.sim.remove(path)
+  log.append(batch(['f']), CLIENT)
+  await t.clock.runFor(1000)
+  expect(log.append(batch(['g']), CLIENT).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
+})
+
 const INTENDED_REMOVALS: Record<string, (log: PartitionLog, manager: LogManager) => Promise<unknown>> = {
   retention: (log) => log.deleteSegmentsBelow(4),
   compaction: (_log, manager) => manager.skipTime(),

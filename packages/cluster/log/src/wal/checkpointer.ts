@@ -74,7 +74,7 @@ export class Checkpointer {
     const { disk, clock } = this.#world
     const deleted = path + DELETED_SUFFIX
     let isRenamed = false
-    if (size > SHRINK_STEP_BYTES) isRenamed = await renameForDeletion(disk, path)
+    if (size > SHRINK_STEP_BYTES && (await disk.stat(path)) !== null) isRenamed = await renameForDeletion(disk, path)
     else await disk.remove(path)
     // Recovery treats a gap between two files as damage, so they must disappear in order.
     await disk.syncDir(parentOf(path))

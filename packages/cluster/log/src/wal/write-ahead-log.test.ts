@@ -93,6 +93,17 @@ describe('group commit', () => {
     expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(values)
   })
 
+  it.for(['file', 'directory'])('saves its records when its %s is deleted under a running broker', async (target) => {
+    const t = await setUp(1)
+    await t.produce('a')
+    await (target === 'file' ? t.sim.remove(t.walFiles()[0]!) : t.sim.removeDir(`/logs/${WAL_DIR}`))
+    await t.sim.syncDir(target === 'file' ? `/logs/${WAL_DIR}` : '/logs')
+    await t.produce('b')
+    await t.clock.runFor(1000)
+    await t.produce('c')
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b', 'c'])
+  })
+
   it('continues while a checkpoint flushes the segment', async () => {
     const t = await setUp(1, { fileBytes: 1 })
     t.sim.faults.hang(SEGMENT)

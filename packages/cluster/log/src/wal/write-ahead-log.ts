@@ -140,14 +140,29 @@ export class WriteAheadLog {
   }
 
   async #create(): Promise<void> {
-    const { world, limits, logDir } = this.#options
+    const { world, limits } = this.#options
     // An earlier attempt may have left a file with another LSN.
     await world.disk.removeDir(this.#dir)
+    await this.#createDir()
+    // The first LSN is random because it seeds the checksums of headers.
+    this.#file = await WalFile.create(world.disk, this.#dir, world.random.bytes(4).readUInt32BE(), limits.fileBytes)
+  }
+
+  async #createDir(): Promise<void> {
+    const { world, logDir } = this.#options
     await world.disk.makeDir(this.#dir)
     await world.disk.syncDir(logDir)
     await (await world.disk.open(`${this.#dir}/${WAL_VERSION_FILE}`, 'replace')).close()
-    // The first LSN is random because it seeds the checksums of headers.
-    this.#file = await WalFile.create(world.disk, this.#dir, world.random.bytes(4).readUInt32BE(), limits.fileBytes)
+  }
+
+  /** If another program has deleted the file, its entries are still in memory, and a checkpoint saves them. */
+  async #rollIfUnlinked(file: WalFile): Promise<void> {
+    const { disk, logger } = this.#options.world
+    if ((await disk.stat(file.path)) !== null || file !== this.#file || this.#isStopped) return
+    const remedy = `never delete ${WAL_DIR}: it contains acknowledged records`
+    logger.log('error', 'the write-ahead log was deleted and is being replaced', { file: file.path, remedy })
+    this.#isRollDue = true
+    this.#pump.pump()
   }
 
   async #step(): Promise<boolean> {
@@ -228,6 +243,7 @@ export class WriteAheadLog {
     const { world, limits } = this.#options
     const rolled = this.#file!
     try {
+      if ((await world.disk.stat(this.#dir)) === null) await this.#createDir()
       this.#file = await rolled.createNext(world.disk, limits.fileBytes)
     } catch (error) {
       return isNoSpace(error) ? this.#suspend() : this.#fail(error as Error)
@@ -264,6 +280,7 @@ export class WriteAheadLog {
     if (file.size > 0) this.#fileAgeMs += MAINTENANCE_INTERVAL_MS
     this.#isRollDue ||= this.#fileAgeMs >= this.#options.limits.checkpointIntervalMs
     if (this.#isRollDue) this.#pump.pump()
+    else if (file.size > 0) this.#rollIfUnlinked(file).catch((error: Error) => this.#fail(error))
     if (file.endLsn === previousEndLsn) this.#writeBack.drain()
     this.#checkpointer.run()
     if (this.sizeInBytes > 0) this.#scheduleMaintenance()
