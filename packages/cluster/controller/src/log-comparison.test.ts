@@ -17,10 +17,12 @@ const overdue = (...logs: ReportedLog[]) => logs.map((report) => ({ ...report, w
 describe('with eligible replicas', () => {
   it.for<[string, number[], ReportedLog[], number | undefined]>([
     ['a lone replica waits indefinitely for another eligible one', [1, 2], overdue(log(1, 10)), undefined],
-    ['the longer of two wins at once', [1, 2, 3], [log(1, 10), log(2, 11)], 2],
-    ['a tie goes to the preferred replica', [1, 2, 3], [log(1, 10), log(2, 10)], 1],
+    ['the longer of two wins at once', [1, 2], [log(1, 10), log(2, 11)], 2],
+    ['two of them wait for a third', [1, 2, 3], [log(1, 10), log(2, 11)], undefined],
+    ['two of them proceed without a third that is overdue', [1, 2, 3], overdue(log(1, 10), log(2, 11)), 2],
+    ['a tie goes to the preferred replica', [1, 2], [log(1, 10), log(2, 10)], 1],
     ['two of them need no stale replica', [1, 2], [log(1, 10), log(2, 10), log(3, 12)], 1],
-    ['a diverged log loses', [1, 2, 3], [log(1, 10), log(2, 20, 4)], 1],
+    ['a diverged log loses', [1, 2], [log(1, 10), log(2, 20, 4)], 1],
     ['the latest epoch wins among longer logs', [1], [log(1, 10), log(2, 30), log(3, 20, 6)], 3],
     ['a log that retention has emptied beats a stale one', [1], [log(1, 50, -1), log(2, 10), log(3, 10)], 1],
     ['the only one waits for the stale replicas', [1], [log(1, 10), log(2, 10)], undefined],

@@ -10,6 +10,8 @@ import type { ReplicaLogEnd } from '@ottla/protocol'
 
 /** How long an election waits for further replicas, once it could proceed without them. */
 export const COMPARISON_TIMEOUT_MS = 30_000
+/** The same, if two eligible replicas have reported, so that only faults on several disks could cause a loss. */
+const ELIGIBLE_REPLICA_GRACE_MS = 10_000
 
 export interface ReportedLog extends Omit<ReplicaLogEnd, 'currentLeaderEpoch'> {
   readonly brokerId: number
@@ -34,7 +36,12 @@ export function compareLogs(
   const usable = reports.filter(({ brokerId }) => !isReportedOffline(partition, brokerId))
   const eligible = usable.filter(({ brokerId }) => eligibleIds.includes(brokerId))
   // Both had every committed record, and one faulty disk cannot have affected both.
-  if (eligible.length >= 2) return { leader: mostComplete(eligible[0]!, eligible), isClean: true }
+  if (eligible.length >= 2) {
+    const awaitsOthers =
+      absentReplicas(partition, usable).some((id) => eligibleIds.includes(id)) &&
+      eligible.some(({ waitedMs }) => waitedMs < ELIGIBLE_REPLICA_GRACE_MS)
+    return awaitsOthers && !isForced ? null : { leader: mostComplete(eligible[0]!, eligible), isClean: true }
+  }
 
   const incumbentIds = eligibleIds.length > 0 ? eligibleIds : partition.lastKnownElr
   const incumbent = usable.find(({ brokerId }) => incumbentIds.includes(brokerId))

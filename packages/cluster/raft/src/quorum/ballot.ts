@@ -26,6 +26,10 @@ export class Ballot {
     return this.granting.length >= this.#majority
   }
 
+  get isUnanimous(): boolean {
+    return this.granting.length === this.votes.size
+  }
+
   /** True if a majority is out of reach even if all remaining voters grant their vote. */
   get isLost(): boolean {
     return this.granting.length + this.pendingVoters.length < this.#majority

@@ -23,6 +23,9 @@ import { isVoter, voterOf } from './voter-set.ts'
 /** Levels of `kraft.version` that this implementation supports. */
 export const KRAFT_VERSIONS = { min: 0, max: 1 } as const
 
+/** In fetch timeouts. See `Core.startupGraceUntilMs`. */
+const STARTUP_GRACE_FACTOR = 5
+
 export class Core {
   readonly options: QuorumOptions
   readonly log: LogView
@@ -37,6 +40,11 @@ export class Core {
   readonly committedBeforeStart: number
   /** True if an early election has failed and there was no contact with a leader since then. */
   earlyElectionFailed = false
+  /**
+   * Until then, this node needs the pre-votes of all voters, so the most complete log wins after a restart of the whole
+   * quorum. A majority is not enough if disks were restored from snapshots. Ends as soon as the quorum has a leader.
+   */
+  startupGraceUntilMs: number
   isStopping = false
   /** The log has lost records because its disk is full, and has stored nothing since then. */
   isDiskFull = false
@@ -59,6 +67,8 @@ export class Core {
     this.log = new LogView(stored, options.staticVoters)
     this.peers = new Peers(options.timeouts)
     this.nowMs = nowMs
+    this.startupGraceUntilMs =
+      nowMs + (this.log.endOffset > 0 ? STARTUP_GRACE_FACTOR * options.timeouts.fetchTimeoutMs : 0)
     this.catchUpOffset = stored.isCatchingUp === true ? Infinity : null
     this.epoch = Math.max(stored.election?.epoch ?? 0, this.log.lastEpoch)
     // A vote in an older epoch than that of the log is no longer valid.

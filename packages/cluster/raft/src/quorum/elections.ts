@@ -71,8 +71,8 @@ export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'
   if (handled !== 'open' || (role.name !== 'Prospective' && role.name !== 'Candidate')) return handled
   role.ballot.record(from, partition.voteGranted)
   if (role.ballot.isWon) {
-    if (role.name === 'Prospective') becomeCandidate(core)
-    else becomeLeader(core)
+    if (role.name === 'Candidate') becomeLeader(core)
+    else if (role.ballot.isUnanimous || core.nowMs >= core.startupGraceUntilMs) becomeCandidate(core)
   } else if (role.name === 'Prospective' && role.ballot.isLost) loseElection(core, role)
   return 'done'
 }

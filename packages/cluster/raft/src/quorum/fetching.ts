@@ -205,4 +205,5 @@ export function recordLeaderContact(core: Core, role: Follower): void {
   role.suspectsLeader = false
   role.earlyElectionAtMs = null
   core.earlyElectionFailed = false
+  core.startupGraceUntilMs = core.nowMs
 }

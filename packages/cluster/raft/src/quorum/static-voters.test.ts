@@ -12,7 +12,7 @@ const EMPTY_DISK = `
 > crash 1 2
 > new-disk 2
 > start 2 3
-> pass 10000
+> pass 20000
 `
 
 it('static voters lose a committed record if one of them comes back with an empty disk while another is down', () => {

@@ -132,6 +132,7 @@ export function becomeLeader(core: Core): void {
   const leadership = new Leadership(core.self, log.endOffset, voters, reported, core.nowMs)
   leadership.checkQuorumAtMs = core.nowMs + checkQuorumTimeoutMs(options)
   core.voted = null
+  core.startupGraceUntilMs = core.nowMs
   transitionTo(core, core.epoch, leadership)
   const granting = role.ballot.granting
   const records: ControlRecord[] = [
