@@ -82,7 +82,7 @@ export async function restoreListed(
     const to = bases.find((base) => base > baseOffset)
     const from = Math.max(baseOffset, start)
     if (to === undefined || to <= from) continue
-    // `findGaps` reports a segment whose indexes remain. Files restored from another replica may be divided differently.
+    // `findGaps` reports a segment whose indexes remain. Files copied from another replica may be divided differently.
     if (previous !== undefined && (files.has(baseOffset, TIME_INDEX_SUFFIX) || (await covers(files, previous, from))))
       continue
     await files.addEmpty(segmentFileName(from, LOG_SUFFIX))

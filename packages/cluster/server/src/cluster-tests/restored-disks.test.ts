@@ -44,7 +44,7 @@ async function singleNode() {
     const dirs = await clock.drive(cluster.client().admin().cluster.logDirectories())
     return dirs.flatMap(({ replicas }) => replicas.flatMap(({ dataLosses = [] }) => dataLosses[0]?.ranges[0] ?? []))
   }
-  return { cluster, reformat, restoreMetadataDir, restoreSecondDir, restorePartition, losses }
+  return { cluster, reformat, restoreMetadataDir, restoreSecondDir, restorePartition, write, losses }
 }
 
 it('a controller keeps its committed metadata if a restored node and a stale one have formed a majority', async () => {
@@ -68,6 +68,58 @@ it('a controller keeps its committed metadata if a restored node and a stale one
     await clock.drive(Promise.all([cluster.start(2), cluster.start(3)]))
   }
   await expect(clock.drive(cluster.start(1))).rejects.toThrow('ottla storage recover-quorum')
+})
+
+it('an intact node prevails over two restored ones, even if it starts a few seconds after them', async () => {
+  const cluster = await format([1, 2, 3])
+  const { clock } = cluster
+  const createTopic = (name: string) =>
+    clock.drive(
+      cluster
+        .client()
+        .admin()
+        .topics.create({ name, assignments: [[2, 3, 1]] }),
+    )
+  const write = () => clock.drive(cluster.client().producer().send('orders', { value: 'order' }))
+  await cluster.startAll()
+  await createTopic('orders')
+  await write()
+  const restores = [2, 3].map((id) => takeSnapshot(cluster, id, '/kafka'))
+  await createTopic('payments')
+  await write()
+  await clock.runFor(1000)
+  for (const id of [1, 2, 3]) cluster.kill(id)
+  for (const restore of restores) await restore()
+  const starting = [cluster.start(2), cluster.start(3)]
+  await clock.runFor(6000)
+  // Its recovery also takes longer.
+  cluster.disk(1).faults.add({ operation: 'sync', path: /orders-0.*\.log$/, delayMs: 2000 })
+  await clock.drive(Promise.all([...starting, cluster.start(1)]))
+  await cluster.until(() => cluster.isInSync('orders') && cluster.isInSync('payments'))
+  expect(await write()).toMatchObject({ offset: 2 })
+})
+
+it.for(['/kafka', '/second'])('a single node notices that %s was restored from a live snapshot', async (dir) => {
+  const { cluster, write, losses } = await singleNode()
+  await cluster.startAll()
+  const restore = takeSnapshot(cluster, 1, dir)
+  await write()
+  await cluster.clock.drive(cluster.client().admin().topics.create({ name: 'payments' }))
+  await cluster.clock.runFor(11_000)
+  cluster.kill(1)
+  await restore()
+  if (dir === '/kafka') await expect(losses()).rejects.toThrow('ottla storage accept-loss')
+  else expect(await losses()).toContainEqual({ from: 2, to: null })
+})
+
+it('a directory that was offline for a while does not count as restored', async () => {
+  const { cluster, losses } = await singleNode()
+  await cluster.startAll()
+  cluster.disk(1).faults.add({ operation: 'sync', path: /^\/second/, code: 'EIO', times: Infinity })
+  await cluster.clock.runFor(30_000)
+  cluster.kill(1)
+  cluster.disk(1).faults.clear()
+  expect(await losses()).toEqual([])
 })
 
 it.for(['restored', 'formatted again'])('a single node refuses a metadata directory that was %s', async (harm) => {
@@ -109,4 +161,14 @@ it('reports a loss if the operator keeps the older of two copies of a partition'
   cluster.kill(1)
   await cluster.clock.drive(cluster.disk(1).removeDir('/second/orders-1'))
   expect(await losses()).toMatchObject([{ from: 1 }])
+})
+
+it('a node stops accepting metadata changes once its metadata log is deleted', async () => {
+  const cluster = await format([1])
+  const { clock } = cluster
+  await cluster.startAll()
+  const { topics } = cluster.client().admin()
+  await clock.drive(cluster.disk(1).removeDir('/kafka/__cluster_metadata-0'))
+  await clock.drive(topics.create({ name: 'orders' }).catch(() => {}))
+  await expect(clock.drive(topics.create({ name: 'payments' }))).rejects.toThrow()
 })

@@ -23,6 +23,7 @@ import type { NodeListeners } from '../listeners/listeners.ts'
 import { authorizerSettings, controlResourcesOf } from '../security/authorizer.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import { plainUsersOf } from '../security/sasl-settings.ts'
+import { DirectoryGenerations } from '../storage/directory-generations.ts'
 import { wasTiered } from '../storage/remote-storage.ts'
 import { reportMissingSoleReplicas, reportRestoredDirs } from '../storage/stale-directories.ts'
 import type { Storage } from '../storage/storage.ts'
@@ -115,7 +116,7 @@ export class NodeBroker {
     const { topics } = loader.image
     const strays = await logs.renameStrayLogs((stored) => isReplicaOf(topics, config.nodeId, stored))
     await reportMissingSoleReplicas(broker, loader.image, strays)
-    await reportRestoredDirs(logs, loader.image, config.nodeId)
+    await compareDirectories(context, storage, logs, metadata)
     const missing = missingLogs(topics, config.nodeId, logs)
     // These replicas will be reported as incomplete, while the others stay eligible. Their logs are about to be
     // recreated, so after a crash the next startup could not detect that they were missing.
@@ -213,6 +214,19 @@ export class NodeBroker {
     // If a whole cluster stops, the last brokers have no controller.
     await Promise.race([this.#lifecycle.shutDown(), this.#cluster.whenLeaderless()])
   }
+}
+
+async function compareDirectories(
+  { options, closers }: NodeContext,
+  storage: Storage,
+  logs: LogManager,
+  { loader }: NodeMetadata,
+): Promise<void> {
+  const { disk, clock } = options.world
+  const generations = await DirectoryGenerations.load(disk, storage)
+  await reportRestoredDirs(logs, loader.image, generations.restoredDirs)
+  const stop = generations.start(clock, () => loader.image.provenance.lastContainedOffset + 1)
+  closers.add('directory generations', stop)
 }
 
 function recoveryReportOf(logs: LogManager): RecoveryReport | null {

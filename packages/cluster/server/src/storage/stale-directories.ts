@@ -1,13 +1,16 @@
 /** Compares a node's directories with each other, to find one that was formatted again or restored from a copy. */
 import type { Disk } from '@ottla/base'
 import { type Broker, missingSoleReplicas } from '@ottla/broker'
-import type { LogManager } from '@ottla/log'
+import type { LogDir, LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
+import { DirectoryGenerations } from './directory-generations.ts'
 import type { Storage } from './storage.ts'
 
 /** The offset that the metadata log had reached, according to the other directories. */
-export async function metadataOffsetKnownTo(disk: Disk, { logDirs, metadataDir }: Storage): Promise<number> {
-  let offset = 0
+export async function metadataOffsetKnownTo(disk: Disk, storage: Storage): Promise<number> {
+  const { logDirs, metadataDir } = storage
+  const { restoredDirs, metadataOffset } = await DirectoryGenerations.load(disk, storage)
+  let offset = restoredDirs.includes(metadataDir) ? metadataOffset : 0
   for (const dir of logDirs.filter((dir) => dir.online && dir !== metadataDir)) {
     // If this fails, loading the directory's logs fails too, and takes it offline.
     const checkpoint = await disk.stat(`${dir.path}/recovery-point-offset-checkpoint`).catch(() => null)
@@ -18,18 +21,13 @@ export async function metadataOffsetKnownTo(disk: Disk, { logDirs, metadataDir }
   return offset
 }
 
-/**
- * Startup removes the shutdown marker of every directory that the broker then registers, and a shutdown writes the same
- * epoch to all. So a registered directory with an older marker than another one is a copy. Its replicated partitions
- * need no report, because differing epochs count as an unclean shutdown.
- */
-export async function reportRestoredDirs(logs: LogManager, image: MetadataImage, brokerId: number): Promise<void> {
-  // Rebuilt metadata has no registration.
-  const registered = image.cluster.broker(brokerId)?.directories ?? logs.dirs.map(({ directoryId }) => directoryId)
-  const newestEpoch = Math.max(...logs.dirs.map(({ cleanShutdown }) => cleanShutdown?.brokerEpoch ?? -1))
-  for (const dir of logs.dirs) {
-    if (!dir.online || dir.hasCrashed || dir.cleanShutdown?.brokerEpoch === newestEpoch) continue
-    if (!registered.some((id) => id === dir.directoryId)) continue
+/** Replicated partitions need no report: the broker registers as crashed, or with a stale epoch. */
+export async function reportRestoredDirs(
+  logs: LogManager,
+  image: MetadataImage,
+  restoredDirs: readonly LogDir[],
+): Promise<void> {
+  for (const dir of logs.dirs.filter((dir) => dir.online && restoredDirs.includes(dir))) {
     const reason = `${dir.path} is older than the other log directories, as if restored from a snapshot`
     for (const { name, partitions } of image.topics.topicsById.values()) {
       for (const [index, { replicas, directories }] of partitions) {

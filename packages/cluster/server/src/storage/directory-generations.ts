@@ -1,0 +1,90 @@
+/**
+ * A version vector over a node's directories. Each one periodically stores its own next generation together with the
+ * last durable generations of the others. A directory that is behind what another knows of it was restored from a copy.
+ */
+import { type Clock, type Disk, DiskError, Pump, readWhole, replaceWhole, type Timer } from '@ottla/base'
+import { decodeVersionedFile, encodeVersionedFile, type LogDir } from '@ottla/log'
+import type { Storage } from './storage.ts'
+
+const FILE_NAME = 'ottla-generations'
+const VERSION = 1
+const INTERVAL_MS = 5000
+
+interface StoredGenerations {
+  readonly generation: number
+  /** Pairs of a directory id and a generation that it has durably stored. */
+  readonly confirmed: readonly (readonly [string, number])[]
+  /** The end of the committed metadata. */
+  readonly metadataOffset: number
+}
+
+export class DirectoryGenerations {
+  /** As of the startup. */
+  readonly restoredDirs: readonly LogDir[]
+  /** The offset that the metadata log had reached before the startup, or 0. */
+  readonly metadataOffset: number
+  readonly #disk: Disk
+  readonly #dirs: readonly LogDir[]
+  readonly #confirmed = new Map<string, number>()
+  #lastGeneration: number
+
+  private constructor(disk: Disk, files: ReadonlyMap<LogDir, StoredGenerations | null>) {
+    this.#disk = disk
+    this.#dirs = [...files.keys()]
+    const stored = [...files.values()].filter((file) => file !== null)
+    for (const [id, generation] of stored.flatMap(({ confirmed }) => confirmed)) {
+      this.#confirmed.set(id, Math.max(generation, this.#confirmed.get(id) ?? 0))
+    }
+    this.#lastGeneration = Math.max(0, ...this.#confirmed.values(), ...stored.map(({ generation }) => generation))
+    this.restoredDirs = this.#dirs.filter((dir) => (files.get(dir)?.generation ?? Infinity) < this.#confirmedOf(dir))
+    this.metadataOffset = Math.max(0, ...stored.map(({ metadataOffset }) => metadataOffset))
+  }
+
+  /** Does not touch the disk of a node with one directory. Throws UnsupportedFormatError. */
+  static async load(disk: Disk, { metadataDir, logDirs }: Storage): Promise<DirectoryGenerations> {
+    const dirs = [...new Set([metadataDir, ...logDirs])].filter(({ directoryId }) => directoryId !== null)
+    const files = new Map<LogDir, StoredGenerations | null>()
+    for (const dir of dirs.length > 1 ? dirs : []) {
+      const path = `${dir.path}/${FILE_NAME}`
+      const bytes = await readWhole(disk, path).catch(ignoreDiskError)
+      files.set(dir, bytes === null ? null : decodeVersionedFile(path, bytes, VERSION))
+    }
+    return new DirectoryGenerations(disk, files)
+  }
+
+  /** Overwrites the evidence, so report `restoredDirs` first. Returns a function that writes once more and stops. */
+  start(clock: Clock, metadataOffset: () => number): () => Promise<void> {
+    const writers = this.#dirs.map((dir) => new Pump(() => this.#advance(dir, metadataOffset()).then(() => false)))
+    let timer: Timer | undefined
+    const tick = (): void => {
+      for (const writer of writers) writer.pump()
+      timer = clock.schedule(INTERVAL_MS, tick)
+    }
+    if (writers.length > 0) tick()
+    return async () => {
+      timer?.cancel()
+      for (const writer of writers) writer.pump()
+      for (const writer of writers) await writer.whenIdle()
+    }
+  }
+
+  async #advance(dir: LogDir, metadataOffset: number): Promise<void> {
+    if (!dir.online) return
+    const generation = ++this.#lastGeneration
+    const stored: StoredGenerations = { generation, confirmed: [...this.#confirmed], metadataOffset }
+    await replaceWhole(this.#disk, `${dir.path}/${FILE_NAME}`, encodeVersionedFile(VERSION, stored)).then(
+      () => this.#confirmed.set(dir.directoryId!, generation),
+      ignoreDiskError,
+    )
+  }
+
+  #confirmedOf({ directoryId }: LogDir): number {
+    return this.#confirmed.get(directoryId!) ?? 0
+  }
+}
+
+/** The logs of a faulty or full directory report it. A missed generation only weakens the detection. */
+function ignoreDiskError(error: unknown): null {
+  if (error instanceof DiskError) return null
+  throw error
+}
