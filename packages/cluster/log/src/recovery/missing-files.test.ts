@@ -141,9 +141,26 @@ it.for([/t-0\//, /0{19}4\.log/])('appends stop once %s is deleted under a runnin
   expect(log.append(batch(['g']), CLIENT).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
 })
 
+it('a segment that compaction has shortened just before a crash is not damaged', async () => {
+  const t = await stoppedLog('clean')
+  // Unlike Ottla's cleaner, Kafka's can leave a gap at the end of a segment.
+  t.sim.truncateAtRest(segment(0), batch([LONG]).length)
+  t.deleteAll(/0{20}\.(time)?index|ottla-segments/)
+  const manager = await t.start()
+  const log = manager.get('t', 0)!
+  log.roll()
+  log.updateConfig({ ...log.config, segmentBytes: 100 })
+  manager.start(() => 7)
+  await t.clock.runFor(1001)
+  log.updateHighWatermark(6)
+  await t.clock.drive(manager.skipTime())
+  t.sim.kill()
+  expect(t.sim.peek(segment(0))!.length).toBeLessThan(LONG.length)
+  expect((await t.start()).get('t', 0)!.damage).toBeNull()
+})
+
 const INTENDED_REMOVALS: Record<string, (log: PartitionLog, manager: LogManager) => Promise<unknown>> = {
   retention: (log) => log.deleteSegmentsBelow(4),
-  compaction: (_log, manager) => manager.skipTime(),
   'a restart of the log': (log) => log.truncateFullyAndStartAt(100),
   'the recreation of the topic': async (log, manager) => {
     await manager.delete([log])
