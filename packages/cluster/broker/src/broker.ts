@@ -45,6 +45,7 @@ import { addExporterMetrics } from './telemetry/exporter-metrics.ts'
 import { TopicMetrics } from './telemetry/topic-metrics.ts'
 import { AddPartitionsToTxnManager } from './transactions/add-partitions-to-txn-manager.ts'
 import { ProducerIds } from './transactions/producer-ids.ts'
+import { StateLossGuard } from './transactions/state-loss-guard.ts'
 
 export interface BrokerOptions {
   readonly config: BrokerConfig
@@ -94,6 +95,7 @@ export class Broker implements MetadataPublisher {
   readonly replicas: ReplicaManager
   readonly slowDisks: SlowDisks
   readonly dataLosses: DataLossMonitor
+  readonly stateLossGuard: StateLossGuard
   readonly coordinators: Coordinators
   readonly fetchSessions: FetchSessionCache
   /** Throttles the leader side of replication. */
@@ -171,6 +173,7 @@ export class Broker implements MetadataPublisher {
       () => parseProducerIdFloor(metadata.configLayers().dynamicDefault.get(PRODUCER_ID_FLOOR)),
     )
     this.coordinators = createCoordinators({ ...deps, random, autoTopics, producerIds: this.producerIds })
+    this.stateLossGuard = new StateLossGuard({ ...deps, dataLosses: this.dataLosses, coordinators: this.coordinators })
     this.addPartitionsToTxnManager = new AddPartitionsToTxnManager({
       ...deps,
       transactions: this.coordinators.transactions,
@@ -284,7 +287,7 @@ export class Broker implements MetadataPublisher {
         if (log !== null) this.fetchPurgatory.wake(log)
       },
       isrProposed: (partition) => this.#alterPartitionManager.add(partition),
-      elected: (partition) => this.coordinators.elected(partition),
+      elected: (partition) => this.stateLossGuard.elected(partition),
       resigned: (partition) => {
         this.coordinators.resigned(partition)
         this.shares.partitions.resigned(partition)

@@ -28,7 +28,7 @@ export { isShareCoordinatorKey, type SharePartitionKey, shareCoordinatorKey } fr
 export { defaultTransactionConfig, type TransactionConfig } from './transaction/config.ts'
 export type { TransactionFilter } from './transaction/list.ts'
 export type { WriteMarkers } from './transaction/marker-delivery.ts'
-export { type TransactionStateRecord, transactionRecordCodec } from './transaction/records.ts'
+export { STATE_LOSS_RECORD, type TransactionStateRecord, transactionRecordCodec } from './transaction/records.ts'
 export type { ProducerIdentity } from './transaction/shard.ts'
 export { contains, type TopicPartitions } from './transaction/topic-partitions.ts'
 export { TransactionCoordinator, type TransactionCoordinatorOptions } from './transaction-coordinator.ts'

@@ -13,6 +13,7 @@ import {
   type DescribeTransactionsResponse,
   ErrorCode,
   type ListTransactionsResponse,
+  type TransactionReport,
 } from '@ottla/protocol'
 import type { Decision, ReplicatedLog } from '@ottla/state-machine'
 import type { Coordinator, RecordCodec } from './coordinator.ts'
@@ -198,6 +199,21 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     })
   }
 
+  /** The partitions that will get a marker, according to the shards that are loaded. */
+  async report(): Promise<Omit<TransactionReport, 'open'>> {
+    const partitions = this.#hosts.partitions()
+    const results = await Promise.all(
+      partitions.map((partition) =>
+        this.#hosts.write(partition, (shard) => ({ records: [], reply: [...trackedPartitions(shard)] })),
+      ),
+    )
+    return {
+      statePartitionCount: this.#options.partitionCount(),
+      statePartitions: partitions.filter((_, index) => 'reply' in results[index]!),
+      tracked: results.flatMap((result) => ('error' in result ? [] : result.reply)),
+    }
+  }
+
   #write<T>(
     transactionalId: string,
     operation: (shard: TransactionShard, now: number) => Decision<TransactionStateRecord, T>,
@@ -278,6 +294,14 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
         },
       )
     })
+  }
+}
+
+function* trackedPartitions({ transactions }: TransactionShard): Generator<TransactionReport['tracked'][number]> {
+  for (const [, { producerId, partitions }] of transactions.entries()) {
+    for (const [topic, indexes] of partitions) {
+      for (const partition of indexes) yield { producerId, topic, partition }
+    }
   }
 }
 

@@ -7,7 +7,7 @@ import { SimClock } from '@ottla/io-sim'
 import type { EndTransaction } from '@ottla/state-machine'
 import { MovingCoordinator } from './moving-coordinator.test-support.ts'
 import { defaultTransactionConfig, type TransactionConfig } from './transaction/config.ts'
-import type { TransactionStateRecord } from './transaction/records.ts'
+import { STATE_LOSS_RECORD, type TransactionStateRecord } from './transaction/records.ts'
 import type { TopicPartitions } from './transaction/topic-partitions.ts'
 import type { Transaction } from './transaction/transaction.ts'
 import { TransactionCoordinator } from './transaction-coordinator.ts'
@@ -50,9 +50,18 @@ export class TransactionWorld {
 
   /** The next coordinator finds another epoch in the log, as if the producer had started often. */
   async setEpoch(transactionalId: string, producerEpoch: number): Promise<void> {
-    const { log } = this.host
     const value = this.#last.get(transactionalId)!
-    log.append([{ transactionalId, value: { ...value, producerEpoch } }], this.clock.now())
+    await this.#moveAfter({ transactionalId, value: { ...value, producerEpoch } })
+  }
+
+  /** The next coordinator learns that the log has lost records. */
+  async recordLoss(): Promise<void> {
+    await this.#moveAfter(STATE_LOSS_RECORD)
+  }
+
+  async #moveAfter(record: TransactionStateRecord): Promise<void> {
+    const { log } = this.host
+    log.append([record], this.clock.now())
     log.commitTo(log.endOffset)
     await this.host.move()
   }

@@ -57,3 +57,10 @@ export { DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'
 export { SECURITY_CONTEXT_TAG, type SecurityContext } from './security-context.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'
+export {
+  decodeTransactionReport,
+  encodeTransactionReport,
+  type OpenTransaction,
+  TRANSACTION_REPORT_TAG,
+  type TransactionReport,
+} from './transaction-report.ts'

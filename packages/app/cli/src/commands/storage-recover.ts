@@ -25,6 +25,11 @@ export async function storageRecover(options: StorageRecoverOptions): Promise<vo
       throw new CliError(`the directories are not ready: the metadata log is damaged. ${remedy}`)
     }
     const losses = dirs.flatMap((dir) => dir.losses.all())
+    if (losses.length === 0 && dirs.some((dir) => dir.losses.unfenced.size > 0)) {
+      throw new CliError(
+        'the directories are not ready for Apache Kafka: transaction state was lost. Start Ottla once, so that it fences the affected producers',
+      )
+    }
     if (losses.length === 0) return note('The directories are ready for Ottla or Apache Kafka.')
     const advice = losses.every(({ status }) => status === 'accepted')
       ? 'The loss is accepted. Start Ottla once, so that it salvages these logs.'
@@ -48,8 +53,8 @@ export async function storageAcceptLoss(options: StorageRecoverOptions & Confirm
     if (!(await confirmChange(`${pluralize(count, 'partition')} will continue without these records`, options))) return
     for (const { losses, path } of dirs) {
       for (const loss of losses.all()) {
+        losses.update({ ...loss, status: 'accepted' })
         if (loss.salvage === undefined) losses.remove(loss.partition, ({ id }) => id === loss.id)
-        else losses.update({ ...loss, status: 'accepted' })
       }
       if (!(await losses.save())) throw new CliError(describeFullDisk(path))
     }

@@ -1,11 +1,12 @@
 /** Decides whether a cluster is healthy. The command line and the console share these rules. */
-import { describeLostOffsets, ErrorCode, MetadataRequestType } from '@ottla/protocol'
+import { describeLostOffsets, ErrorCode, MetadataRequestType, type OpenTransaction } from '@ottla/protocol'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { type TopicInfo, topicInfo } from '../engine/metadata.ts'
 import { isUnavailableApi, KafkaError } from '../errors.ts'
 import type { Admin } from './admin.ts'
 import { describeQuorum, type LogDirectory, type Quorum, type QuorumReplica } from './cluster.ts'
+import { findHangingTransactions } from './hanging-transactions.ts'
 import { partial } from './partial.ts'
 
 export interface HealthProblem {
@@ -98,7 +99,7 @@ function* replicaProblems(directories: readonly LogDirectory[]): Generator<Healt
 }
 
 /**
- * Queries every broker for its log directories and the quorum. Completes within about 20 s after the cluster is
+ * Queries every broker for its log directories and the quorum. Completes within about 30 s after the cluster is
  * described, even if nodes hang. Needs DESCRIBE on the cluster. Throws a KafkaError if no broker responds, and for
  * CLUSTER_AUTHORIZATION_FAILED. With `onSkipped`, a check that the cluster lacks or denies is reported there instead.
  */
@@ -127,7 +128,22 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
   const type = MetadataRequestType
   const { topics } = await engine.call(type, type.create({ topics: null }), broker(source.id))
   const infos = topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
-  return [...problems, ...infos.flatMap((info) => partitionProblems(info, running))]
+  const hanging = await findHangingTransactions(
+    engine,
+    responding.map(({ id }) => id),
+    PROBE_OPTIONS,
+  )
+  return [...problems, ...infos.flatMap((info) => partitionProblems(info, running)), ...hanging.map(hangingProblem)]
+}
+
+function hangingProblem({ topic, partition, producerId, firstOffset }: OpenTransaction): HealthProblem {
+  const command = `ottla txn abort ${topic} -p ${partition} --producer ${producerId}`
+  return {
+    kind: 'partition',
+    subject: `${topic}-${partition}`,
+    problem: 'hanging transaction',
+    details: `blocks read_committed consumers at offset ${firstOffset}, with a transaction that no coordinator tracks. Run \`${command}\``,
+  }
 }
 
 /** Compares the brokers' views of the quorum. Only a `responding` broker can count as cut off. */

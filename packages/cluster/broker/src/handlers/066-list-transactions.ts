@@ -5,15 +5,21 @@
  * - v1: a filter by minimum transaction duration.
  * - v2: a pattern that must match the whole id. It has the syntax of RE2. For an invalid pattern the response is
  *   INVALID_REGULAR_EXPRESSION.
+ *
+ * With DESCRIBE on the cluster, a tagged field requests a `TransactionReport` instead.
  */
 import { Pattern, PatternError } from '@ottla/base/pattern'
+import { isAllowedOnCluster } from '@ottla/dispatch'
 import {
   createListTransactionsResponse,
   ErrorCode,
+  encodeTransactionReport,
   type ListTransactionsRequest,
   ListTransactionsRequestType,
   type ListTransactionsResponse,
   ListTransactionsResponseType,
+  type OpenTransaction,
+  TRANSACTION_REPORT_TAG,
 } from '@ottla/protocol'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
@@ -24,6 +30,10 @@ export const listTransactionsHandler: AnyHandler = handler<ListTransactionsReque
 })
 
 async function listTransactions(request: ListTransactionsRequest, call: Call): Promise<ListTransactionsResponse> {
+  if (request.unknownTags?.some(({ tag }) => tag === TRANSACTION_REPORT_TAG) && isAllowedOnCluster(call, 'DESCRIBE')) {
+    const report = { ...(await call.broker.coordinators.transactions.report()), open: [...openTransactions(call)] }
+    return createListTransactionsResponse({ unknownTags: [encodeTransactionReport(report)] })
+  }
   const matches = matcherOf(request.transactionalIdPattern)
   if (matches === null) return createListTransactionsResponse({ errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION })
   const response = await call.broker.coordinators.transactions.list({ ...request, matches })
@@ -31,6 +41,17 @@ async function listTransactions(request: ListTransactionsRequest, call: Call): P
   const allowed = call.authorize('DESCRIBE', 'TRANSACTIONAL_ID', ids)
   const transactionStates = response.transactionStates.filter(({ transactionalId }) => allowed.has(transactionalId))
   return { ...response, transactionStates }
+}
+
+/** Omits mirrors, whose transactions have their coordinators in another cluster. */
+function* openTransactions({ broker }: Call): Generator<OpenTransaction> {
+  for (const replica of broker.replicas.all()) {
+    const { topic, index: partition, log, isLeader } = replica
+    if (!isLeader || log === null || log.lastStableOffset === log.highWatermark || replica.isReadOnly) continue
+    for (const { producerId, currentTransactionStartOffset: firstOffset } of log.activeProducers()) {
+      if (firstOffset >= 0) yield { producerId, topic, partition, firstOffset }
+    }
+  }
 }
 
 /** null if the pattern is not valid. */

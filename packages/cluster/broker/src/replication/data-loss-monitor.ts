@@ -14,7 +14,7 @@ import {
   type Timer,
 } from '@ottla/base'
 import { type LossEntry, type PartitionLog, parsePartitionDir, RemoteLogError } from '@ottla/log'
-import type { MetadataDelta } from '@ottla/metadata'
+import { LEADER_NONE, type MetadataDelta } from '@ottla/metadata'
 import { type DataLoss, describeLostOffsets } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { hasLostDisk, isBeyondRepair, judgeSuspectedLoss, succeedsLostLeader } from './data-loss-rules.ts'
@@ -53,6 +53,10 @@ export class DataLossMonitor {
       Map.groupBy(broker.replicas.logs.losses.all().filter(isReported), ({ partition }) => partition)
     broker.metrics.gauge({ group: 'ottla', type: 'Repair', name: 'DataLossPartitionCount' }, () => byPartition().size)
     broker.metrics.source(() => Array.from(byPartition(), ([name, losses]) => lossSample(name, losses)))
+  }
+
+  get isRunning(): boolean {
+    return this.#isRunning
   }
 
   /** Call this once the broker has read its registration, and await it before reporting directories. Never rejects. */
@@ -107,6 +111,10 @@ export class DataLossMonitor {
     if (log === null || !this.#isCurrent(replica)) return
     // A stale replica that has caught up has the records that only this one had, and perhaps those that it has lost.
     if (registration.isr.some((member) => member !== id) && this.#salvagedLogs.delete(log)) log.requestRepair()
+    // This log now equals the leader's, which is either complete or has recorded its own loss.
+    if (registration.leader !== id && registration.leader !== LEADER_NONE && registration.isr.includes(id)) {
+      losses.markFenced(name)
+    }
     const entries = losses.of(name)
     if (log.damage !== null || entries.some(needsSalvage)) this.#checkDamage(replica, log)
     if (entries.length === 0 || log.state === 'corrupt') return

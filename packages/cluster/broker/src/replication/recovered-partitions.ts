@@ -3,6 +3,7 @@
  * (KIP-704). Here the log is always valid when the broker becomes leader, because opening it has already checked all
  * unflushed data.
  */
+import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { LocalPartition, MetadataDelta, MetadataPublisher } from '@ottla/metadata'
 import {
   AlterPartitionRequestType,
@@ -19,7 +20,7 @@ import { ControllerReport, type Reporter } from './controller-report.ts'
 const RECOVERED = 0
 const RECOVERING = 1
 
-type Dependencies = Reporter & Pick<Broker, 'id' | 'controller' | 'replicas'>
+type Dependencies = Reporter & Pick<Broker, 'id' | 'controller' | 'replicas' | 'stateLossGuard'>
 
 export class RecoveredPartitions implements MetadataPublisher {
   readonly name = 'recovered-partitions'
@@ -38,11 +39,23 @@ export class RecoveredPartitions implements MetadataPublisher {
   onMetadataUpdate(delta: MetadataDelta): void {
     if (delta.topics === null) return
     const { leaders } = delta.topics.localChanges(this.#broker.id)
-    void this.#report.report(leaders.filter(({ registration }) => registration.leaderRecoveryState === RECOVERING))
+    const recovering = leaders.filter(({ registration }) => registration.leaderRecoveryState === RECOVERING)
+    void this.#report.report(recovering.filter(({ topic }) => topic !== TRANSACTION_TOPIC))
+    for (const local of recovering) {
+      if (local.topic === TRANSACTION_TOPIC) void this.#reportTransactionState(local)
+    }
   }
 
   close(): void {
     this.#report.close()
+  }
+
+  /** Until the log records the loss, the recovering state is the only evidence that would survive a crash. */
+  async #reportTransactionState(local: LocalPartition): Promise<void> {
+    await this.#broker.whenIdle()
+    const replica = this.#broker.replicas.get(local.topicId, local.partition)
+    if (replica !== undefined) await this.#broker.stateLossGuard.whenRecorded(replica)
+    await this.#report.report([local])
   }
 
   /** Omits partitions that have a new leader epoch, because that change starts its own report. */

@@ -5,7 +5,7 @@
  *   commit ID P [v=2]                       abort ID P [v=2]                 describe ID      list [STATE ...]
  *   refuse TOPIC-0 (takes no markers)       accept TOPIC-0                   tick TIME        move (to another broker)
  *   lose (uncommitted records)              stall (nothing is committed)     flow             version N (transaction.version)
- *   set-epoch ID N (as if the producer had started often)
+ *   set-epoch ID N (as if the producer had started often)                    record-loss (of committed records)
  *
  * A line that begins with `&` does not wait for its response.
  */
@@ -49,6 +49,7 @@ class Player {
       const { command, args } = parseCommand(line.replace(/^& /, ''))
       const [first = '', second] = args.words
       if (command === 'set-epoch') await this.#world.setEpoch(first, Number(second))
+      else if (command === 'record-loss') await this.#world.recordLoss()
       else if (command === 'tick') await clock.runFor(milliseconds(first))
       else if (command === 'move') await this.#world.host.move()
       else await this.#run(command, args, line.startsWith('& '))

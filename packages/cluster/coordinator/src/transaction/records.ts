@@ -16,6 +16,12 @@ export interface TransactionStateRecord {
 }
 
 /**
+ * Declares that the log may lack records before this one. No producer can have an empty id, so Apache Kafka reads it as
+ * a tombstone without effect.
+ */
+export const STATE_LOSS_RECORD: TransactionStateRecord = { transactionalId: '', value: null }
+
+/**
  * `transactionVersion` is the finalized level of `transaction.version`. With level 0, older brokers must be able to
  * read the records.
  */

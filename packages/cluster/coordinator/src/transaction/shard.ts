@@ -8,7 +8,7 @@ import { assert, Timeline, TimelineMap } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
 import type { TransactionConfig } from './config.ts'
-import type { TransactionStateRecord } from './records.ts'
+import { STATE_LOSS_RECORD, type TransactionStateRecord } from './records.ts'
 import { contains, containsAll, type TopicPartitions } from './topic-partitions.ts'
 import { EPOCH_PER_TRANSACTION, isExhausted, isPrepared, MAX_EPOCH, type Transaction } from './transaction.ts'
 import {
@@ -17,6 +17,7 @@ import {
   newTransaction,
   prepareEnd,
   prepareFence,
+  retireProducerId,
   withPartitions,
 } from './transitions.ts'
 
@@ -46,6 +47,7 @@ export type ProducerReply = ProducerResult | typeof NEEDS_PRODUCER_ID
 type ShardDecision<T> = Decision<TransactionStateRecord, T>
 
 export const ABORT_TIMER = 'abort-timed-out'
+const RETIREMENT_TIMER = 'store-retired-ids'
 const EXPIRY_TIMER = 'expire-ids'
 /** The maximum number of records in one write of a timer. The rest follows in the next write. */
 const MAX_RECORDS_PER_WRITE = 500
@@ -54,6 +56,8 @@ const NO_PRODUCER_ID = -1
 export class TransactionShard implements Shard<TransactionStateRecord> {
   readonly timeline: Timeline = new Timeline()
   readonly transactions: TimelineMap<string, Transaction> = new TimelineMap(this.timeline)
+  /** The ids whose last record precedes a loss, so that partitions may know later epochs of their producers. */
+  readonly #staleIds = new TimelineMap<string, true>(this.timeline)
   readonly #options: TransactionShardOptions
 
   constructor(options: TransactionShardOptions) {
@@ -61,6 +65,8 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   }
 
   replay(_offset: number, { transactionalId, value }: TransactionStateRecord): void {
+    if (transactionalId === STATE_LOSS_RECORD.transactionalId) this.#retireAll()
+    this.#staleIds.delete(transactionalId)
     if (value === null) this.transactions.delete(transactionalId)
     else this.transactions.set(transactionalId, value)
   }
@@ -69,6 +75,7 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     const { abortIntervalMs, expiryIntervalMs } = this.#options.config
     this.#schedulePeriodic(ABORT_TIMER, abortIntervalMs, (now) => this.#abortTimedOut(now))
     this.#schedulePeriodic(EXPIRY_TIMER, expiryIntervalMs, (now) => this.#expireIds(now))
+    if (this.#staleIds.size > 0) this.#storeRetiredLater()
     for (const [id, transaction] of this.transactions.entries()) {
       if (isPrepared(transaction)) this.#options.onPrepared(id, transaction)
     }
@@ -77,6 +84,7 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   unloaded(): void {
     this.#options.timers.cancel(ABORT_TIMER)
     this.#options.timers.cancel(EXPIRY_TIMER)
+    this.#options.timers.cancel(RETIREMENT_TIMER)
   }
 
   /**
@@ -185,8 +193,33 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     const current = this.transactions.get(id)
     const { producerId, producerEpoch } = prepared
     const isSame = current?.producerId === producerId && current.producerEpoch === producerEpoch && isPrepared(current)
-    const value = isSame ? completeTransaction(current, now) : null
-    return { records: value === null ? [] : [{ transactionalId: id, value }], reply: undefined }
+    if (!isSame) return respond(undefined)
+    const completed = completeTransaction(current, now)
+    const value = this.#staleIds.has(id) ? retireProducerId(completed) : completed
+    return { records: [{ transactionalId: id, value }], reply: undefined }
+  }
+
+  /** A prepared transaction keeps its epoch until it completes, or its markers would end those of later epochs. */
+  #retireAll(): void {
+    for (const [id, current] of Array.from(this.transactions.entries())) {
+      this.#staleIds.set(id, true)
+      if (!isPrepared(current)) this.transactions.set(id, retireProducerId(current))
+    }
+  }
+
+  /** Compaction eventually removes the record of the loss, and Apache Kafka ignores it. */
+  #storeRetiredLater(): void {
+    this.#options.timers.schedule(RETIREMENT_TIMER, 0, () => {
+      const records: TransactionStateRecord[] = []
+      for (const [transactionalId] of this.#staleIds.entries()) {
+        const value = this.transactions.get(transactionalId)!
+        if (!isPrepared(value)) records.push({ transactionalId, value })
+        if (records.length >= MAX_RECORDS_PER_WRITE) {
+          return { records, reply: undefined, onCommitted: () => this.#storeRetiredLater() }
+        }
+      }
+      return { records, reply: undefined }
+    })
   }
 
   #writeInitialized(id: string, value: Transaction): ShardDecision<ProducerReply> {

@@ -5,7 +5,7 @@
  *                      \> PrepareAbort  -> CompleteAbort  -> Ongoing ...
  */
 import { NO_PARTITIONS, type TopicPartitions, union } from './topic-partitions.ts'
-import { EPOCH_PER_TRANSACTION, type Transaction } from './transaction.ts'
+import { EPOCH_PER_TRANSACTION, MAX_EPOCH, type Transaction } from './transaction.ts'
 
 const NO_PRODUCER_ID = -1
 const NO_EPOCH = -1
@@ -105,5 +105,18 @@ export function completeTransaction(before: Transaction, now: number): Transacti
     nextProducerId: NO_PRODUCER_ID,
     partitions: NO_PARTITIONS,
     lastUpdateMs: now,
+  }
+}
+
+/**
+ * Fences every epoch that the producer id may have had, and aborts an ongoing transaction. The next producer gets a new
+ * id, as it does when the epochs are exhausted.
+ */
+export function retireProducerId(before: Transaction): Transaction {
+  return {
+    ...before,
+    status: before.status === 'Ongoing' ? 'PrepareAbort' : 'Empty',
+    producerEpoch: MAX_EPOCH,
+    lastProducerEpoch: NO_EPOCH,
   }
 }

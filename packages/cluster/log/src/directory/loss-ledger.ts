@@ -8,6 +8,7 @@
  * can, it is `reported` to operators. An `accepted` loss is removed when the log has been salvaged.
  */
 import { Mutex, readWhole, replaceWhole } from '@ottla/base'
+import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { DataLoss } from '@ottla/protocol'
 import type { SalvagePlan } from '../recovery/salvage.ts'
 import type { LogWorld } from '../types.ts'
@@ -32,6 +33,7 @@ export class LossLedger {
   readonly #path: string
   readonly #mutex = new Mutex()
   #byPartition = new Map<string, readonly LossEntry[]>()
+  #unfenced = new Set<string>()
   #isDirty = false
 
   constructor(world: LogWorld, logDir: string) {
@@ -45,13 +47,14 @@ export class LossLedger {
     const { disk, logger } = this.#world
     const bytes = await readWhole(disk, this.#path)
     if (bytes === null) return
-    const content = decodeVersionedFile<{ losses: LossEntry[] }>(this.#path, bytes, VERSION)
+    const content = decodeVersionedFile<{ losses: LossEntry[]; unfenced: string[] }>(this.#path, bytes, VERSION)
     if (content === null) {
       const message =
         'the list of data losses is damaged. Search the earlier logs for "data loss", then delete the file'
       logger.log('error', message, { file: this.#path })
     }
     this.#byPartition = Map.groupBy(content?.losses ?? [], ({ partition }) => partition)
+    this.#unfenced = new Set(content?.unfenced)
   }
 
   all(): LossEntry[] {
@@ -69,6 +72,7 @@ export class LossLedger {
       ({ status, reason }) => status !== loss.status || reason !== loss.reason,
     )
     this.#set(loss.partition, [...others, entry])
+    this.#requireFencing(entry)
     return entry
   }
 
@@ -76,7 +80,21 @@ export class LossLedger {
   update(entry: LossEntry): void {
     const entries = this.of(entry.partition)
     const index = entries.findIndex(({ id }) => id === entry.id)
-    if (index >= 0) this.#set(entry.partition, entries.with(index, entry))
+    if (index < 0) return
+    this.#set(entry.partition, entries.with(index, entry))
+    this.#requireFencing(entry)
+  }
+
+  /**
+   * The partitions of the transaction state that continue without some records, and whose producers are not fenced yet.
+   * This outlives the entry, because an operator can accept a loss while the partition has no leader.
+   */
+  get unfenced(): ReadonlySet<string> {
+    return this.#unfenced
+  }
+
+  markFenced(partition: string): void {
+    if (this.#unfenced.delete(partition)) this.#isDirty = true
   }
 
   /** Completes the entries that were added before the end of the log was known. */
@@ -114,9 +132,17 @@ export class LossLedger {
 
   async #write(losses: readonly LossEntry[]): Promise<void> {
     const { disk } = this.#world
-    if (losses.length > 0) return await replaceWhole(disk, this.#path, encodeVersionedFile(VERSION, { losses }))
+    const unfenced = [...this.#unfenced]
+    if (losses.length > 0 || unfenced.length > 0) {
+      return await replaceWhole(disk, this.#path, encodeVersionedFile(VERSION, { losses, unfenced }))
+    }
     await disk.remove(this.#path)
     await disk.syncDir(this.#logDir)
+  }
+
+  #requireFencing({ partition, status, salvage }: LossEntry): void {
+    const isFinal = status === 'accepted' || (status === 'reported' && salvage === undefined)
+    if (isFinal && partition.replace(/-\d+$/, '') === TRANSACTION_TOPIC) this.#unfenced.add(partition)
   }
 
   #set(partition: string, entries: readonly LossEntry[]): void {

@@ -53,6 +53,17 @@ export class DataLosses {
     void this.save()
   }
 
+  /** See `LossLedger.unfenced`. */
+  needsFencing(partition: string): boolean {
+    return this.#dirs.some(({ losses }) => losses.unfenced.has(partition))
+  }
+
+  markFenced(partition: string): void {
+    if (!this.needsFencing(partition)) return
+    for (const { losses } of this.#dirs) losses.markFenced(partition)
+    void this.save()
+  }
+
   /** Logs a reported loss as an error. */
   announce({ partition, status, ranges, reason }: LossEntry): void {
     if (status !== 'reported') return

@@ -76,3 +76,13 @@ it('forgets a mirrored producer unless it has later batches or an open transacti
   for (const id of [1, 2, 3, 4]) state.forgetBelow(id, 2)
   expect([1, 2, 3].filter((id) => state.has(id))).toEqual([2, 3])
 })
+
+it('does not mistake a batch for a duplicate from a transaction that has ended', () => {
+  const state = stateAfter(transactional(0))
+  expect(state.findDuplicate(transactional(0))).not.toBeNull()
+  state.endTransaction(1, 5, 0, 1, 0, false)
+  expect(state.findDuplicate(transactional(0))).toBeNull()
+  state.update(transactional(2))
+  expect(state.findDuplicate(transactional(0))).toBeNull()
+  expect(state.check(transactional(0), 'client', 't-0')?.errorCode).toBe(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+})

@@ -89,7 +89,12 @@ export class ProducerState {
   findDuplicate(batch: BatchSummary): ProducerBatch | null {
     const producer = this.#producers.get(batch.producerId)
     if (producer === undefined || producer.epoch !== batch.producerEpoch) return null
-    return producer.batches.find(batch.firstSequence, batch.lastSequence)
+    const original = producer.batches.find(batch.firstSequence, batch.lastSequence)
+    if (original === null || !batch.isTransactional) return original
+    // Nobody awaits a retry once its transaction has ended. The batch is a new one, from a producer whose epoch was
+    // issued twice after an undetected loss, and it must fail instead of vanishing.
+    const { currentTxnFirstOffset } = producer
+    return currentTxnFirstOffset >= 0 && original.lastOffset >= currentTxnFirstOffset ? original : null
   }
 
   /** The reason why the batch must not be appended. null if it may be appended. Changes nothing. */

@@ -1,0 +1,57 @@
+/** Finds the transactions that are open in a partition although no coordinator will end them (KIP-664). */
+import {
+  decodeTransactionReport,
+  ListTransactionsRequestType,
+  type OpenTransaction,
+  TRANSACTION_REPORT_TAG,
+  type TransactionReport,
+} from '@ottla/protocol'
+import { broker } from '../engine/destination.ts'
+import type { Engine } from '../engine/engine.ts'
+import { KafkaError } from '../errors.ts'
+import type { AdminCallOptions } from './partial.ts'
+
+/** Finds nothing unless all partitions of `__transaction_state` are served by Ottla brokers. */
+export async function findHangingTransactions(
+  engine: Engine,
+  brokerIds: readonly number[],
+  options: AdminCallOptions,
+): Promise<OpenTransaction[]> {
+  const fetchAll = async (): Promise<TransactionReport[]> => {
+    const reports = await Promise.all(brokerIds.map((id) => fetchReport(engine, id, options)))
+    return reports.filter((report) => report !== null)
+  }
+  // A transaction hangs only if it is open both before and after the moment at which no coordinator tracks it.
+  const open = (await fetchAll()).flatMap((report) => report.open)
+  if (open.length === 0) return []
+  const reports = await fetchAll()
+  const loaded = new Set(reports.flatMap((report) => report.statePartitions))
+  if (reports.length === 0 || reports.some((report) => loaded.size < report.statePartitionCount)) return []
+  const tracked = new Set(reports.flatMap((report) => report.tracked).map(keyOf))
+  const untracked = open.filter((transaction) => !tracked.has(keyOf(transaction)))
+  if (untracked.length === 0) return []
+  const stillOpen = (await fetchAll()).flatMap((report) => report.open)
+  const firstOffsets = new Map(stillOpen.map((transaction) => [keyOf(transaction), transaction.firstOffset]))
+  return untracked.filter((transaction) => firstOffsets.get(keyOf(transaction)) === transaction.firstOffset)
+}
+
+async function fetchReport(
+  engine: Engine,
+  brokerId: number,
+  options: AdminCallOptions,
+): Promise<TransactionReport | null> {
+  const type = ListTransactionsRequestType
+  const unknownTags = [{ tag: TRANSACTION_REPORT_TAG, data: Buffer.alloc(0) }]
+  // No transaction is listed in this state, which keeps the response of other brokers small.
+  const request = type.create({ stateFilters: ['Dead'], durationFilter: -1, unknownTags })
+  try {
+    return decodeTransactionReport((await engine.call(type, request, broker(brokerId), options)).unknownTags)
+  } catch (error) {
+    if (error instanceof KafkaError) return null
+    throw error
+  }
+}
+
+function keyOf({ producerId, topic, partition }: TransactionReport['tracked'][number]): string {
+  return `${producerId} ${topic}-${partition}`
+}
