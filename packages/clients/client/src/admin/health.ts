@@ -33,6 +33,9 @@ const MAX_VOTER_LAG_MS = 3000
 /** A directory is full when its free space is below both limits. */
 const MIN_FREE_BYTES = 100e6
 const MIN_FREE_RATIO = 0.01
+/** On a small disk, the broker's reserve and a single batch exceed that ratio, so a second pair of limits applies. */
+const SMALL_DISK_FREE_BYTES = 8 * 1024 * 1024
+const SMALL_DISK_FREE_RATIO = 0.1
 const PROBE_OPTIONS = { totalTimeoutMs: 5000 } as const
 
 /** Uses the quorum leader's clock, so client clock skew does not matter. */
@@ -65,13 +68,20 @@ function voterProblems(quorum: Quorum, isController: (nodeId: number) => boolean
   }))
 }
 
+function minFreeBytes(totalBytes: number): number {
+  return Math.max(
+    Math.min(MIN_FREE_BYTES, totalBytes * MIN_FREE_RATIO),
+    Math.min(SMALL_DISK_FREE_BYTES, totalBytes * SMALL_DISK_FREE_RATIO),
+  )
+}
+
 export function directoryProblems(directories: readonly LogDirectory[]): HealthProblem[] {
   return directories.flatMap(({ brokerId, path, error, totalBytes, usableBytes, isSlow }): HealthProblem[] => {
     const identity = { kind: 'directory', subject: `broker ${brokerId}` } as const
     if (error !== null)
       return [{ ...identity, problem: 'directory offline', details: `cannot use the log directory ${path} (${error})` }]
     const problems: HealthProblem[] = []
-    if (usableBytes !== null && usableBytes < Math.min(MIN_FREE_BYTES, (totalBytes ?? 0) * MIN_FREE_RATIO)) {
+    if (usableBytes !== null && usableBytes < minFreeBytes(totalBytes ?? 0)) {
       problems.push({ ...identity, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` })
     }
     if (isSlow) {

@@ -46,3 +46,25 @@ it('names the checks that need DESCRIBE on the cluster', async () => {
     unchecked: [expect.stringMatching(/quorum.*DESCRIBE/), expect.stringMatching(/damage.*brokers 1, 2.*DESCRIBE/)],
   })
 })
+
+it('reports a data loss with its offsets until it is accepted', async () => {
+  const { cluster, kafka, look } = await watchCluster({})
+  const { clock } = cluster
+  await clock.drive(kafka.admin().topics.create({ name: 'orders', assignments: [[2]] }))
+  for (const value of ['first', 'second', 'third']) await clock.drive(kafka.producer().send('orders', { value }))
+  await cluster.stop(2)
+  const segment = '/kafka/orders-0/00000000000000000000.log'
+  cluster.disk(2).flipBit(segment, 8 * cluster.disk(2).peek(segment)!.indexOf('second'))
+  await clock.drive(cluster.start(2))
+  await clock.runFor(20_000)
+  expect((await look()).problems[0]).toMatchObject({
+    kind: 'data-loss',
+    subject: 'orders',
+    isBad: true,
+    text: 'has lost records. Partition 0: offset 1. Review the loss with ottla cluster accept-loss.',
+  })
+  const [directory] = await clock.drive(kafka.admin().cluster.logDirectories(2))
+  await clock.drive(kafka.admin().cluster.acceptDataLoss(2, directory!.replicas[0]!.dataLosses![0]!.id))
+  await clock.runFor(40_000)
+  expect((await look()).problems).toEqual([])
+})
