@@ -203,7 +203,7 @@ function addRecovery(storage: Command): void {
     .command('accept-loss')
     .description('shows the records that this stopped node has lost, and lets it start without them')
     .requiredOption('-c, --config <file>', 'server.properties')
-    .option('--dry-run', 'show the lost offsets without accepting the loss')
+    .option('--dry-run', 'replay the write-ahead log and show the lost offsets, without accepting the loss')
     .option('-y, --yes', 'do not ask for confirmation')
     .action(
       async (options: StorageRepairOptions) =>
