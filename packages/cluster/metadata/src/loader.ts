@@ -59,6 +59,10 @@ export class MetadataLoader {
     return this.#failure
   }
 
+  get hasOpenTransaction(): boolean {
+    return this.#transaction !== null
+  }
+
   /** The offset of the last loaded record, including records of an open transaction. -1 before the first. */
   get lastLoadedOffset(): number {
     return this.#lastBatch?.lastOffset ?? this.#image.provenance.lastContainedOffset

@@ -16,6 +16,7 @@ import {
   NodeDisk,
   NodeRandom,
   restoreIdentity,
+  skipAheadRecords,
 } from '@ottla/server'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { note, pluralize, print } from '../client/print.ts'
@@ -44,7 +45,8 @@ export async function storageRecoverQuorum(options: StorageRepairOptions): Promi
       if (log.endOffset === 0 || log.wasCatchingUp) {
         throw new CliError(`${log.dir} has no complete copy of the metadata. Use a controller that has one`)
       }
-      const image = await loadImage(log)
+      const loader = await loadAll(log)
+      const { image } = loader
       if ((image.features.metadataVersion ?? 0) < metadataVersionNamed('3.9-IV0')!.level) {
         throw new CliError('recovery creates a dynamic quorum, which requires metadata.version 3.9 or later')
       }
@@ -55,6 +57,7 @@ export async function storageRecoverQuorum(options: StorageRepairOptions): Promi
         log,
         { id: config.nodeId, directoryId, endpoints, kraftVersions: KRAFT_VERSIONS },
         clock.now(),
+        skipAheadRecords(loader),
       )
       note(
         `Node ${config.nodeId} is the only voter. Start every node whose disk is intact, and run \`ottla cluster elect-unclean\`.`,
@@ -120,12 +123,12 @@ async function whileLocked(
 }
 
 /** The metadata after the last record. A recovery commits all records. */
-async function loadImage(log: StoredLog): Promise<MetadataImage> {
+async function loadAll(log: StoredLog): Promise<MetadataLoader> {
   const loader = new MetadataLoader(silentLogger)
   log.assumeCommitted(log.endOffset)
   const following = await log.follow(loader, () => {})
   following.stop()
-  return loader.image
+  return loader
 }
 
 function summaryOf({ quorumVoters }: BrokerConfig, log: StoredLog, { topics, provenance }: MetadataImage): string {

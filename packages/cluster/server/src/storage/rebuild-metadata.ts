@@ -11,9 +11,11 @@ import {
   LEADER_NONE,
   MetadataDelta,
   MetadataImage,
+  type MetadataLoader,
 } from '@ottla/metadata'
 import {
   batchLeaderEpoch,
+  createAbortTransactionRecord,
   createConfigRecord,
   createPartitionRecord,
   createProducerIdsRecord,
@@ -95,6 +97,28 @@ export async function rebuildMetadata(
   return { end: { offset: end.offset + SAFETY_MARGIN, epoch: end.epoch + SAFETY_MARGIN }, quorum, records, topics }
 }
 
+/**
+ * The records to append to a metadata log that may lack its newest changes, so that no producer id or leader epoch is
+ * issued twice. A leader epoch of `__transaction_state` is also the coordinator epoch that markers must not fall below.
+ */
+export function skipAheadRecords({ image, hasOpenTransaction }: MetadataLoader): MetadataRecord[] {
+  const records: MetadataRecord[] = []
+  if (hasOpenTransaction) records.push(metadataRecord('AbortTransactionRecord', 0, createAbortTransactionRecord()))
+  records.push(skipProducerIdsRecord(image, SAFETY_MARGIN))
+  for (const entry of image.toRecords()) {
+    if (entry.type !== 'PartitionRecord') continue
+    const leaderEpoch = entry.record.leaderEpoch + SAFETY_MARGIN
+    const partitionEpoch = entry.record.partitionEpoch + SAFETY_MARGIN
+    records.push({ ...entry, record: { ...entry.record, leaderEpoch, partitionEpoch } })
+  }
+  return records
+}
+
+function skipProducerIdsRecord({ producerIds }: MetadataImage, blockCount: number): MetadataRecord {
+  const nextProducerId = Math.max(producerIds.nextProducerId, 0) + blockCount * PRODUCER_ID_BLOCK_SIZE
+  return metadataRecord('ProducerIdsRecord', 0, createProducerIdsRecord({ nextProducerId }))
+}
+
 function namesOtherBroker(entry: MetadataRecord, nodeId: number): boolean {
   if (entry.type === 'RegisterBrokerRecord') return entry.record.brokerId !== nodeId
   return entry.type === 'PartitionRecord' && entry.record.replicas.some((id) => id !== nodeId)
@@ -137,8 +161,7 @@ class ImageBuilder {
   }
 
   skipProducerIdBlocks(count: number): void {
-    const nextProducerId = Math.max(this.#image.producerIds.nextProducerId, 0) + count * PRODUCER_ID_BLOCK_SIZE
-    this.apply(metadataRecord('ProducerIdsRecord', 0, createProducerIdsRecord({ nextProducerId })))
+    this.apply(skipProducerIdsRecord(this.#image, count))
   }
 
   apply(entry: MetadataRecord): void {
