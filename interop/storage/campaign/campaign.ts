@@ -89,6 +89,7 @@ function describeRounds(seed: number, results: readonly RoundResult[]): string[]
     const round = rounds[index]!
     const events = [
       round.fault !== 'none' && `${round.fault}${hasFaultOccurred ? '' : ' (not reached)'}`,
+      round.incident !== 'none' && `${round.incident}${hasFaultOccurred ? '' : ' (not reached)'}`,
       `${round.stop} of ${round.scope}`,
       round.linksPartition && 'symbolic link',
       ...damages.map((damage) => `${damage.operation} ${damage.path.split('/volumes/')[1]} (${damage.details})`),
@@ -99,6 +100,9 @@ function describeRounds(seed: number, results: readonly RoundResult[]): string[]
     const verdict = [outcome === 'failed' ? 'FAILED' : outcome, details].filter(Boolean).join(': ')
     return `  ${seed}.${index + 1} ${events.filter(Boolean).join(', ')} => ${verdict}`
   })
-  const { topology, fileSystem, logDirs, flushSetting } = cluster
-  return [`seed ${seed}: ${topology}, ${logDirs} x ${fileSystem}, flush setting: ${flushSetting}`, ...lines]
+  const { topology, fileSystem, logDirs, flushSetting, usesSasl } = cluster
+  return [
+    `seed ${seed}: ${topology}, ${usesSasl ? 'SASL, ' : ''}${logDirs} x ${fileSystem}, flush setting: ${flushSetting}`,
+    ...lines,
+  ]
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { npmModules } from '../../harness/cache.ts'
 import { Wire } from '../../harness/wire.ts'
+import { SASL_MECHANISM, SASL_USER } from './sasl.ts'
 
 const VERSIONS = {
   AddPartitionsToTxn: 1,
@@ -20,6 +21,8 @@ const VERSIONS = {
   OffsetCommit: 5,
   OffsetFetch: 4,
   Produce: 7,
+  SaslAuthenticate: 0,
+  SaslHandshake: 1,
 } as const
 type Api = keyof typeof VERSIONS
 const EARLIEST = -2
@@ -59,6 +62,34 @@ const Batch = requireKafkaJs('./consumer/batch') as new (
   offset: number,
   fetched: FetchedPartition,
 ) => { messages: Message[] }
+const scramProvider = requireKafkaJs('./broker/saslAuthenticator/scram256') as (
+  user: typeof SASL_USER,
+) => (connection: object) => { authenticate(): Promise<void> }
+
+async function exchange<T>(wire: Wire, api: Api, fields: object): Promise<T> {
+  const { request, response } = requests[api].protocol({ version: VERSIONS[api] })(fields)
+  const { buffer } = await request.encode()
+  const decoded = await response.decode(await wire.request(request.apiKey, VERSIONS[api], false, buffer))
+  return (api === 'Metadata' || api === 'Fetch' ? decoded : await response.parse(decoded)) as T
+}
+
+export async function connect(address: string, usesSasl: boolean): Promise<Wire> {
+  const wire = await Wire.open(address)
+  if (!usesSasl) return wire
+  const saslAuthenticate = async ({ request, response }: Codec): Promise<unknown> => {
+    const fields = { authBytes: await request.encode() }
+    const { authBytes } = await exchange<{ authBytes: Buffer }>(wire, 'SaslAuthenticate', fields)
+    return await response.parse(await response.decode(authBytes))
+  }
+  try {
+    await exchange(wire, 'SaslHandshake', { mechanism: SASL_MECHANISM })
+    await scramProvider(SASL_USER)({ logger: { debug() {}, error() {} }, saslAuthenticate }).authenticate()
+    return wire
+  } catch (error) {
+    wire.close()
+    throw error
+  }
+}
 
 export interface Partition {
   /** For example `orders-0`. */
@@ -89,22 +120,21 @@ export function fingerprintOf(value: Buffer): string {
 /** Sends one request at a time, and never retries. */
 export class Client {
   readonly #addresses: ReadonlyMap<number, string>
+  readonly #usesSasl: boolean
   readonly #wires = new Map<number, Wire>()
   #partitions: readonly Partition[] = []
 
-  constructor(addresses: ReadonlyMap<number, string>) {
+  constructor(addresses: ReadonlyMap<number, string>, usesSasl: boolean) {
+    this.#usesSasl = usesSasl
     this.#addresses = addresses
   }
 
   /** Rejects on any error code, with its name in `type`. Metadata and Fetch return their codes instead. */
   async send<T>(brokerId: number, api: Api, fields: object): Promise<T> {
-    const { request, response } = requests[api].protocol({ version: VERSIONS[api] })(fields)
     try {
-      const wire = this.#wires.get(brokerId) ?? (await Wire.open(this.#addresses.get(brokerId)!))
+      const wire = this.#wires.get(brokerId) ?? (await connect(this.#addresses.get(brokerId)!, this.#usesSasl))
       this.#wires.set(brokerId, wire)
-      const { buffer } = await request.encode()
-      const decoded = await response.decode(await wire.request(request.apiKey, VERSIONS[api], false, buffer))
-      return (api === 'Metadata' || api === 'Fetch' ? decoded : await response.parse(decoded)) as T
+      return await exchange<T>(wire, api, fields)
     } catch (error) {
       this.disconnect()
       throw error

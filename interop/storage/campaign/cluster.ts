@@ -7,6 +7,7 @@ import { propertiesText } from '../../harness/targets/properties.ts'
 import type { Build } from './build.ts'
 import { Interposer } from './interposer.ts'
 import { type ClusterPlan, CONTROLLER_ID } from './plan.ts'
+import { JAAS_CONFIG, SASL_MECHANISM, SASL_USER } from './sasl.ts'
 import { PROGRESS_TIMEOUT_MS, Violation } from './verdict.ts'
 import { Volume } from './volume.ts'
 
@@ -42,6 +43,8 @@ export class ClusterNode {
   readonly address: string
   readonly controllerAddress: string
   readonly properties: string
+  /** The configuration file of the command line. */
+  readonly clientProperties: string
   readonly volumes: readonly Volume[]
   readonly logDirs: readonly string[]
   readonly interposer: Interposer
@@ -59,6 +62,7 @@ export class ClusterNode {
     this.#options = options
     this.#pathPrefix = join(dir, `node-${id}`)
     this.properties = `${this.#pathPrefix}.properties`
+    this.clientProperties = join(dir, 'client.properties')
     const names = ['a', 'b'].slice(0, this.isBroker ? plan.logDirs : 1)
     this.volumes = names.map((name) => new Volume(join(dir, 'volumes', `${id}${name}`), plan.fileSystem))
     this.logDirs = this.volumes.map(({ path }) => join(path, 'data'))
@@ -95,9 +99,10 @@ export class ClusterNode {
     this.interposer.reset()
   }
 
-  async stop(): Promise<void> {
+  async stop(mayFail = false): Promise<void> {
     const status = await stopChild(this.#child!, PROGRESS_TIMEOUT_MS)
-    if (status !== 0) throw new Violation('unexpected exit', `node ${this.id} ended a clean stop with ${status}`)
+    if (status !== 0 && !mayFail)
+      throw new Violation('unexpected exit', `node ${this.id} ended a clean stop with ${status}`)
   }
 
   /** Resolves to the files that only a strict power cut removes. */
@@ -108,6 +113,13 @@ export class ClusterNode {
     for (const path of removed) rmSync(path, { force: true })
     await this.sync()
     return removed
+  }
+
+  /** A running node is paused meanwhile, so that all its volumes show the same instant. */
+  async takeSnapshot(): Promise<void> {
+    this.#child?.process.kill('SIGSTOP')
+    await Promise.all(this.volumes.map((volume) => volume.takeSnapshot()))
+    this.#child?.process.kill('SIGCONT')
   }
 
   async sync(): Promise<void> {
@@ -130,10 +142,20 @@ export async function createNodes(options: ClusterOptions): Promise<ClusterNode[
   const nodes = await Promise.all(ids.map(async (id) => new ClusterNode(id, await freePort(2), options)))
   const controllers = nodes.filter((node) => node.isController)
   const voters = controllers.map(({ id, controllerAddress }) => `${id}@${controllerAddress}:directory${id}AAAAAAAAAAAA`)
+  const { usesSasl } = options.plan
+  const users = usesSasl
+    ? ['--add-scram', `${SASL_MECHANISM}=[name=${SASL_USER.username},password=${SASL_USER.password}]`]
+    : []
+  const sasl = {
+    'security.protocol': 'SASL_PLAINTEXT',
+    'sasl.mechanism': SASL_MECHANISM,
+    'sasl.jaas.config': JAAS_CONFIG,
+  }
+  writeFileSync(nodes[0]!.clientProperties, propertiesText(usesSasl ? sasl : {}))
   for (const node of nodes) {
     await Promise.all(node.volumes.map((volume) => volume.create()))
     writeFileSync(node.properties, propertiesOf(node, controllers, options.plan))
-    const quorum = node.isController ? ['--initial-controllers', voters.join()] : []
+    const quorum = node.isController ? ['--initial-controllers', voters.join(), ...users] : []
     const { code, stderr } = await options.build.run([
       'storage',
       'format',
@@ -153,10 +175,18 @@ function propertiesOf(node: ClusterNode, controllers: readonly ClusterNode[], pl
     [...(node.isBroker ? [broker] : []), ...(node.isController ? [controller] : [])].join()
   const [replicas, minInSync] = plan.topology === 'single' ? [1, 1] : [3, 2]
   const housekeeping = { 'log.cleaner.backoff.ms': 500, 'metadata.log.max.record.bytes.between.snapshots': 4096 }
+  const protocol = plan.usesSasl ? 'SASL_PLAINTEXT' : 'PLAINTEXT'
+  const sasl = {
+    'listener.security.protocol.map': `${protocol}:${protocol},CONTROLLER:PLAINTEXT`,
+    'inter.broker.listener.name': protocol,
+    'sasl.enabled.mechanisms': SASL_MECHANISM,
+    'sasl.mechanism.inter.broker.protocol': SASL_MECHANISM,
+    [`listener.name.${protocol}.${SASL_MECHANISM}.sasl.jaas.config`.toLowerCase()]: JAAS_CONFIG,
+  }
   return propertiesText({
     'node.id': node.id,
     'process.roles': byRole('broker', 'controller'),
-    listeners: byRole(`PLAINTEXT://${node.address}`, `CONTROLLER://${node.controllerAddress}`),
+    listeners: byRole(`${protocol}://${node.address}`, `CONTROLLER://${node.controllerAddress}`),
     'controller.listener.names': 'CONTROLLER',
     'controller.quorum.bootstrap.servers': controllers.map(({ controllerAddress }) => controllerAddress).join(),
     'log.dirs': node.logDirs.join(),
@@ -168,5 +198,6 @@ function propertiesOf(node: ClusterNode, controllers: readonly ClusterNode[], pl
     'offsets.topic.num.partitions': 1,
     'transaction.state.log.num.partitions': 1,
     ...(plan.hasFastHousekeeping ? housekeeping : {}),
+    ...(plan.usesSasl && node.isBroker ? sasl : {}),
   })
 }

@@ -70,7 +70,34 @@ function chooseKind(entries: readonly Entry[], salt: number): string {
 
 /** Chooses among the kinds that match the regular expression `preferredKinds`, or among all if none does. */
 export function damageFiles(logDir: string, random: Seeded, preferredKinds = ''): Damage {
-  const entries = [...entriesOf(logDir)]
+  return damageOneOf([...entriesOf(logDir)], random, preferredKinds)
+}
+
+/** Damages the directory of `partition`, or a file in it. */
+export function damagePartition(logDirs: readonly string[], partition: string, random: Seeded): Damage {
+  const entries = logDirs.flatMap((dir) => [...entriesOf(dir)])
+  return damageOneOf(
+    entries.filter(({ path }) => `${path}/`.includes(`/${partition}/`)),
+    random,
+    '',
+  )
+}
+
+/** Deletes a partition directory, an active segment, the WAL or the metadata directory. null if there was none. */
+export function deleteInUse(logDirs: readonly string[], random: Seeded): Damage | null {
+  const pattern = random.pick([/^TOPIC-N\/$/, /^TOPIC-N\/N\.log$/, /\.wal$/, /^__cluster_metadata-N\/$/])
+  const entries = logDirs.flatMap((dir) => [...entriesOf(dir)]).filter(({ kind }) => pattern.test(kind))
+  if (entries.length === 0) return null
+  const chosen = random.pick(entries)
+  const { kind, path } = chosen.kind.endsWith('.log')
+    ? entries.findLast((entry) => dirname(entry.path) === dirname(chosen.path))!
+    : chosen
+  // The node may create files in the directory meanwhile.
+  rmSync(path, { recursive: true, force: true, maxRetries: 5 })
+  return { kind, path, operation: 'delete', details: 'while running' }
+}
+
+function damageOneOf(entries: readonly Entry[], random: Seeded, preferredKinds: string): Damage {
   const preferred = entries.filter((entry) => new RegExp(preferredKinds).test(entry.kind))
   const kind = chooseKind(preferred.length > 0 ? preferred : entries, random.float())
   const ofKind = entries.filter((entry) => entry.kind === kind)

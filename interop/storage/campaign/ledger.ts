@@ -35,8 +35,8 @@ export class Ledger {
   #entries: Entry[] = []
   #counters: { partition: string; value: number; acknowledgedMs: number }[] = []
   readonly #sent = new Set<string>()
-  /** Whether the transaction of a record was committed. A record with an unknown outcome is absent. */
-  readonly #outcomes = new Map<string, boolean>()
+  /** Whether the transaction of a record was committed. */
+  readonly #outcomes = new Map<string, { isCommitted: boolean | undefined; knownSinceMs: number }>()
 
   get acknowledgements(): number {
     return this.#acknowledgements
@@ -56,8 +56,15 @@ export class Ledger {
     this.#counters.push({ partition, value, acknowledgedMs: Date.now() })
   }
 
-  acknowledgeOutcome(fingerprint: string, isCommitted: boolean): void {
-    this.#outcomes.set(fingerprint, isCommitted)
+  /** With undefined, either outcome is allowed. */
+  expectOutcome(fingerprints: readonly string[], isCommitted: boolean | undefined): void {
+    for (const fingerprint of fingerprints) this.#outcomes.set(fingerprint, { isCommitted, knownSinceMs: Date.now() })
+  }
+
+  forgetOutcomesSince(timeMs: number): void {
+    for (const [fingerprint, { knownSinceMs }] of this.#outcomes) {
+      if (knownSinceMs >= timeMs) this.#outcomes.delete(fingerprint)
+    }
   }
 
   losses({ logs, counters }: Contents): Loss[] {
@@ -90,7 +97,7 @@ export class Ledger {
     for (const view of committedViews) {
       const visible = new Set(view.records.map(({ offset }) => offset))
       for (const { offset, fingerprint } of logs.get(TRANSACTIONAL) ?? []) {
-        const isCommitted = this.#outcomes.get(fingerprint)
+        const isCommitted = this.#outcomes.get(fingerprint)?.isCommitted
         if (isCommitted === undefined || isCommitted === visible.has(offset)) continue
         yield `read_committed ${isCommitted ? 'hides a committed' : 'shows an aborted'} record at ${offset}`
       }

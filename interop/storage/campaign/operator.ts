@@ -82,6 +82,12 @@ export class Operator {
       await this.#remedy(['cluster', 'accept-loss', '--yes'])
       return
     }
+    for (const { problem, details } of problems) {
+      if (problem !== 'hanging transaction') continue
+      if (this.#damagedNode === null || this.#nodes.length > 1)
+        throw new Violation('wrong data', `${problem}: ${details}`)
+      await this.#remedy([.../`ottla ([^`]+)`/.exec(details)![1]!.split(' '), '--yes'])
+    }
     const node = this.#damagedNode
     if (node === null) return
     for (const { subject, problem, details } of problems) {
@@ -178,7 +184,8 @@ export class Operator {
 
   async #run(args: readonly string[]): ReturnType<Build['run']> {
     const brokers = this.#nodes.filter(({ isBroker }) => isBroker).map(({ address }) => address)
-    const result = await this.#build.run(args[0] === 'cluster' ? [...args, '-b', brokers.join()] : args)
+    const connection = ['-b', brokers.join(), '--config', this.#nodes[0]!.clientProperties]
+    const result = await this.#build.run(args[0] === 'storage' ? args : [...args, ...connection])
     console.log(
       `ottla ${args.join(' ')} exited with ${result.code}: ${result.stdout}${result.stderr}`.replaceAll(/\s+/g, ' '),
     )

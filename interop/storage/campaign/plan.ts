@@ -3,6 +3,8 @@ import { Seeded } from '../faults/schedule.ts'
 import type { FileSystem } from './volume.ts'
 
 export const CONTROLLER_ID = 4
+/** Incidents and authentication have a random stream of their own, so that they change no other choice of a seed. */
+const SECOND_STREAM = 7_000_000
 
 export interface ClusterPlan {
   /** `separate` has three brokers and one controller. */
@@ -13,6 +15,8 @@ export interface ClusterPlan {
   readonly flushSetting: 'none' | 'flush.ms' | 'log.flush.interval.ms'
   /** Makes compaction and metadata snapshots frequent enough to occur within a round. */
   readonly hasFastHousekeeping: boolean
+  /** Clients and brokers authenticate with SCRAM, whose credentials are in the metadata. */
+  readonly usesSasl: boolean
 }
 
 export interface RoundPlan {
@@ -30,6 +34,8 @@ export interface RoundPlan {
     | 'slow flushes'
     | 'full disk'
     | 'move'
+  /** Destroys flushed data, and takes the place of the fault and the damage. */
+  readonly incident: 'none' | 'hot snapshot' | 'cold snapshot' | 'two damaged replicas' | 'live deletion'
   /** A strict power cut also removes new files whose directory was not flushed, as POSIX permits. */
   readonly stop: 'clean stop' | 'kill' | 'power cut' | 'strict power cut'
   readonly scope: 'all' | 'victim'
@@ -47,14 +53,31 @@ export interface RoundPlan {
 /** A plan with fewer rounds is a prefix of one with more. */
 export function planOf(seed: number, rounds: number): { cluster: ClusterPlan; rounds: RoundPlan[] } {
   const random = new Seeded(seed)
+  const second = new Seeded(SECOND_STREAM + seed)
   const cluster: ClusterPlan = {
     topology: random.pick(['single', 'single', 'combined', 'separate']),
     fileSystem: random.pick(['ext4', 'ext4', 'xfs', 'btrfs']),
     logDirs: random.pick([1, 1, 2]),
     flushSetting: random.pick(['none', 'none', 'none', 'none', 'flush.ms', 'log.flush.interval.ms']),
     hasFastHousekeeping: random.chance(0.6),
+    usesSasl: second.chance(0.25),
   }
-  return { cluster, rounds: Array.from({ length: rounds }, () => planRound(cluster, random)) }
+  return {
+    cluster,
+    rounds: Array.from({ length: rounds }, () => withIncident(cluster, planRound(cluster, random), second)),
+  }
+}
+
+function withIncident(cluster: ClusterPlan, round: RoundPlan, random: Seeded): RoundPlan {
+  const isSingle = cluster.topology === 'single'
+  if (!random.chance(isSingle ? 0.15 : 0.35) || round.victim === CONTROLLER_ID) return round
+  const incident = random.pick<RoundPlan['incident']>(
+    isSingle ? ['live deletion'] : ['hot snapshot', 'cold snapshot', 'two damaged replicas', 'live deletion'],
+  )
+  const planned: RoundPlan = { ...round, incident, fault: 'none', damages: 0, linksPartition: false }
+  if (incident !== 'two damaged replicas') return planned
+  // A clean stop under load shrinks the ISR, so the undamaged replica could lack the last records.
+  return { ...planned, scope: 'all', idleMs: round.stop === 'clean stop' ? 50 : round.idleMs }
 }
 
 function planRound(cluster: ClusterPlan, random: Seeded): RoundPlan {
@@ -88,6 +111,7 @@ function planRound(cluster: ClusterPlan, random: Seeded): RoundPlan {
     // The longest load spans a high watermark checkpoint.
     loadMs: random.pick([300, 600, 1200, 2500, 6000]),
     fault,
+    incident: 'none',
     stop: random.pick(stops),
     scope: isSingle || random.chance(0.75) ? 'all' : 'victim',
     idleMs: fault === 'none' ? random.pick([0, 0, 50, 2500]) : 0,

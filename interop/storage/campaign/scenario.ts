@@ -2,15 +2,15 @@
 import { readdirSync } from 'node:fs'
 import { Out } from '../../harness/bytes.ts'
 import { sleep } from '../../harness/process.ts'
-import { Wire } from '../../harness/wire.ts'
 import { Seeded } from '../faults/schedule.ts'
+import { connect } from './client.ts'
 import type { ClusterNode, ClusterOptions } from './cluster.ts'
-import { type Damage, damageFiles, linkPartition } from './damage.ts'
+import { type Damage, damageFiles, damagePartition, deleteInUse, linkPartition } from './damage.ts'
 import type { Trap } from './interposer.ts'
 import { type Contents, TRANSACTION_STATE, TRANSACTIONAL } from './ledger.ts'
 import { Operator } from './operator.ts'
 import type { RoundPlan } from './plan.ts'
-import { describeLosses, judge, type Outcome, Violation } from './verdict.ts'
+import { BLIND_SPOT_MS, describeLosses, judge, type Outcome, Violation } from './verdict.ts'
 import { TOPICS, Workload } from './workload.ts'
 
 const ALTER_REPLICA_LOG_DIRS = 34
@@ -44,13 +44,13 @@ function trap(node: ClusterNode, settings: Trap): Promise<boolean> {
 }
 
 /** KafkaJS lacks this API. */
-async function moveTopics(node: ClusterNode, logDir: string): Promise<void> {
+async function moveTopics(node: ClusterNode, logDir: string, usesSasl: boolean): Promise<void> {
   const request = new Out().i32(1).text(logDir).i32(TOPICS.length)
   for (const { topic, numPartitions } of TOPICS) {
     request.text(topic).i32(numPartitions)
     for (let partition = 0; partition < numPartitions; partition++) request.i32(partition)
   }
-  using wire = await Wire.open(node.address)
+  using wire = await connect(node.address, usesSasl)
   // The node may reach its crash point before it responds.
   await wire.request(ALTER_REPLICA_LOG_DIRS, 1, false, request.done()).catch(() => {})
 }
@@ -59,14 +59,12 @@ export class Scenario {
   readonly #options: ClusterOptions
   readonly #nodes: readonly ClusterNode[]
   readonly #workload: Workload
-  /** A loss of transaction markers or coordinator state leaves the outcomes of transactions undefined. */
-  #hasLostTransactions = false
 
   constructor(options: ClusterOptions, nodes: readonly ClusterNode[], seed: number) {
     this.#options = options
     this.#nodes = nodes
     const brokers = nodes.filter(({ isBroker }) => isBroker)
-    this.#workload = new Workload(new Map(brokers.map(({ id, address }) => [id, address])), seed)
+    this.#workload = new Workload(new Map(brokers.map(({ id, address }) => [id, address])), options.plan.usesSasl, seed)
   }
 
   async start(): Promise<void> {
@@ -101,12 +99,16 @@ export class Scenario {
       await sleep(round.loadMs)
       this.#requireRunning(this.#nodes)
       result.hasFaultOccurred = await this.#injectFault(round, victim, random)
+      if (round.incident !== 'none') await this.#beginIncident(round, victim, random, result)
       this.#requireRunning(this.#nodes.filter((node) => node !== victim))
       const stoppedMs = await this.#stop(round, stopped)
       const logDir = random.pick(victim.logDirs)
       if (round.fault === 'full disk') await Promise.all(victim.volumes.map((volume) => volume.freeSpace()))
       if (round.linksPartition) console.log(`linked ${linkPartition(logDir, new Seeded(round.detailSeed))}`)
-      result.damages = Array.from({ length: round.damages }, () => damageFiles(logDir, random, this.#options.files))
+      result.damages.push(
+        ...Array.from({ length: round.damages }, () => damageFiles(logDir, random, this.#options.files)),
+      )
+      result.damages.push(...(await this.#completeIncident(round, victim, random)))
       if (round.linksPartition || round.damages > 0) await victim.sync()
       await Promise.all(stopped.map((node) => node.keepFiles()))
       await this.#restart(round, victim, random)
@@ -172,10 +174,55 @@ export class Scenario {
         const crash = trap(victim, { calls: ['rename'], nth: random.between(1, 4), action: 'crash', glob: '*[0-9e]' })
         const partitionsIn = (dir: string): number =>
           readdirSync(dir).filter((name) => /^[a-z]+-\d+$/.test(name)).length
-        await moveTopics(victim, victim.logDirs.toSorted((a, b) => partitionsIn(a) - partitionsIn(b))[0]!)
+        await moveTopics(
+          victim,
+          victim.logDirs.toSorted((a, b) => partitionsIn(a) - partitionsIn(b))[0]!,
+          this.#options.plan.usesSasl,
+        )
         return await crash
       }
     }
+  }
+
+  /** The part of an incident that happens under load. */
+  async #beginIncident(round: RoundPlan, victim: ClusterNode, random: Seeded, result: RoundResult): Promise<void> {
+    if (round.incident === 'hot snapshot') {
+      await victim.takeSnapshot()
+    } else if (round.incident === 'cold snapshot') {
+      await victim.stop()
+      await victim.sync()
+      await victim.takeSnapshot()
+      await this.#rejoin(round, victim)
+    } else if (round.incident === 'live deletion') {
+      const damage = deleteInUse(victim.logDirs, random)
+      result.hasFaultOccurred = damage !== null
+      if (damage !== null) result.damages.push(damage)
+      // Otherwise a power cut could undo the deletion.
+      for (const volume of victim.volumes) volume.commitJournal()
+    }
+    await sleep(random.between(500, FAULT_WINDOW_MS))
+  }
+
+  /** The part of an incident that happens after the stop. */
+  async #completeIncident({ incident }: RoundPlan, victim: ClusterNode, random: Seeded): Promise<Damage[]> {
+    if (incident.endsWith('snapshot')) {
+      await Promise.all(victim.volumes.map((volume) => volume.restoreSnapshot()))
+      await victim.sync()
+    }
+    if (incident !== 'two damaged replicas') return []
+    const nodes = [victim, random.pick(this.#nodes.filter((node) => node.isBroker && node !== victim))]
+    const partition = `${random.pick(TOPICS).topic}-0`
+    const damages = nodes.map(({ logDirs }) => damagePartition(logDirs, partition, random))
+    await Promise.all(nodes.map((node) => node.sync()))
+    return damages
+  }
+
+  /** Starts an undamaged node, and resumes the load once the cluster is healthy. */
+  async #rejoin(round: RoundPlan, node: ClusterNode): Promise<void> {
+    node.start()
+    await this.#workload.stop()
+    await this.#awaitHealth(() => this.#workload.readContents())
+    this.#workload.start(round.batches)
   }
 
   /** Fails a flush in the kernel, and restarts the node without a reboot, as a service manager would. */
@@ -192,10 +239,7 @@ export class Scenario {
       console.log('the file system has shut down, so the node reboots')
       await victim.cutPower(false)
     }
-    victim.start()
-    await this.#workload.stop()
-    await this.#awaitHealth(() => this.#workload.readContents())
-    this.#workload.start(round.batches)
+    await this.#rejoin(round, victim)
     await sleep(500)
     return hasOccurred
   }
@@ -209,8 +253,9 @@ export class Scenario {
     const stoppedMs = Date.now()
     console.log(`${round.stop} at ${new Date(stoppedMs).toISOString()}`)
     if (round.stop === 'clean stop') {
+      const mayFail = ({ id }: ClusterNode): boolean => round.incident === 'live deletion' && id === round.victim
       // Brokers need the controller for a controlled shutdown.
-      await Promise.all(nodes.filter((node) => node.isBroker).map((node) => node.stop()))
+      await Promise.all(nodes.filter((node) => node.isBroker).map((node) => node.stop(mayFail(node))))
       await nodes.find((node) => !node.isBroker)?.stop()
     }
     await Promise.all(nodes.map((node) => node.kill()))
@@ -252,7 +297,7 @@ export class Scenario {
   async #audit(round: RoundPlan, victim: ClusterNode, stoppedMs: number, result: RoundResult): Promise<void> {
     const { ledger } = this.#workload
     const { build, plan: cluster } = this.#options
-    const operator = new Operator(build, this.#nodes, round.damages > 0 ? victim : null)
+    const operator = new Operator(build, this.#nodes, round.damages > 0 || round.incident !== 'none' ? victim : null)
     const { reports } = operator
     result.remedies = operator.remedies
     const contents = await operator.restore(async (): Promise<Contents> => {
@@ -263,10 +308,13 @@ export class Scenario {
     const losses = ledger.losses(contents)
     result.outcome = judge({ cluster, round, damages: result.damages, stoppedMs, losses, reports })
     if (losses.length > 0) result.details = describeLosses(losses, stoppedMs)
-    this.#hasLostTransactions ||=
-      result.outcome.startsWith('blind spot') ||
-      reports.some(({ partition }) => [TRANSACTIONAL, TRANSACTION_STATE].includes(partition))
-    const [anomaly] = ledger.anomalies(contents, this.#hasLostTransactions ? [] : await this.#workload.readCommitted())
+    const reported = new Set(reports.map(({ partition }) => partition))
+    // A lost marker can change any earlier outcome. Lost coordinator state affects only the last transactions.
+    if (reported.has(TRANSACTIONAL)) ledger.forgetOutcomesSince(0)
+    if (reported.has(TRANSACTION_STATE) || result.outcome.startsWith('blind spot')) {
+      ledger.forgetOutcomesSince(stoppedMs - BLIND_SPOT_MS)
+    }
+    const [anomaly] = ledger.anomalies(contents, await this.#workload.readCommitted())
     if (anomaly !== undefined) throw new Violation('wrong data', anomaly)
     ledger.adopt(contents)
     if (result.outcome !== 'intact') this.#workload.replaceWriters()

@@ -6,7 +6,9 @@ import { type ClusterPlan, CONTROLLER_ID, type RoundPlan } from './plan.ts'
 /** How long the cluster may make no progress. This is a hang guard, several times longer than a recovery. */
 export const PROGRESS_TIMEOUT_MS = 90_000
 /** The persisted flush position trails by about a second. The rest allows for scheduling. */
-const BLIND_SPOT_MS = 1500
+export const BLIND_SPOT_MS = 1500
+/** Files that can be rebuilt from the segments. */
+const DERIVED_FILE = /(index|\.snapshot|leader-epoch-checkpoint)$/
 
 type Rule =
   | 'loss'
@@ -49,9 +51,10 @@ export function judge(evidence: Evidence): Outcome {
   const { cluster, round, damages, losses, reports } = evidence
   const hasIntactCopy = ({ partition }: Loss | LossReport): boolean => {
     const isSoleCopy = cluster.topology === 'single' || (round.victim === CONTROLLER_ID && partition === METADATA)
-    return damages.length === 0 || !isSoleCopy
+    return !isSoleCopy || !damages.some((damage) => canAffect(damage, partition))
   }
-  const avoidable = losses.filter(hasIntactCopy)
+  const areRecordsIntact = damages.every(({ kind }) => DERIVED_FILE.test(kind))
+  const avoidable = losses.filter((loss) => areRecordsIntact || hasIntactCopy(loss))
   if (avoidable.length > 0) throw new Violation('loss', describeLosses(avoidable, evidence.stoppedMs))
   const unfounded = reports.filter(hasIntactCopy)
   if (unfounded.length > 0) {
@@ -66,6 +69,12 @@ export function judge(evidence: Evidence): Outcome {
   if (blindSpots.length > 0) return blindSpots[0]!
   if (losses.length > 0) return 'reported loss'
   return reports.length > 0 ? 'reported, nothing lost' : 'intact'
+}
+
+/** Damage within the directory of one partition excuses nothing in another. */
+function canAffect({ path, operation }: Damage, partition: string): boolean {
+  const owner = /\/data\/([a-z_]+-\d+)(\/|$)/.exec(path)?.[1]
+  return owner === undefined || owner === partition || operation === 'delete all'
 }
 
 function covers({ partition, firstOffset, lastOffset }: LossReport, loss: Loss): boolean {

@@ -65,9 +65,24 @@ export class Volume {
 
   /** Discards everything that has not reached the device. No process may be using the volume. */
   async cutPower(): Promise<void> {
+    await this.#copyImage('copy')
+    await this.#replaceImage('copy')
+  }
+
+  /** Saves what has reached the device. */
+  async takeSnapshot(): Promise<void> {
+    await this.#copyImage('snapshot')
+  }
+
+  /** No process may be using the volume. */
+  async restoreSnapshot(): Promise<void> {
+    await this.#replaceImage('snapshot')
+  }
+
+  async #copyImage(suffix: string): Promise<void> {
     const device = basename((await commandOutput('findmnt', ['-no', 'SOURCE', this.path])).trim())
     const activity = (): string => readFileSync(`/sys/block/${device}/stat`, 'utf8')
-    const copy = `${this.#image}.copy`
+    const copy = `${this.#image}.${suffix}`
     // The copy shows a single instant only if the device was idle throughout.
     await until('an idle device', 60_000, async () => {
       const before = activity()
@@ -75,8 +90,11 @@ export class Volume {
       const requestsInFlight = before.trim().split(/\s+/)[8]
       return (requestsInFlight === '0' && activity() === before) || undefined
     })
+  }
+
+  async #replaceImage(suffix: string): Promise<void> {
     await commandOutput('umount', [this.path])
-    renameSync(copy, this.#image)
+    renameSync(`${this.#image}.${suffix}`, this.#image)
     await this.#mount()
   }
 

@@ -64,12 +64,12 @@ export class Workload {
   #loops: Promise<void>[] = []
   #isRunning = false
 
-  constructor(addresses: ReadonlyMap<number, string>, seed: number) {
+  constructor(addresses: ReadonlyMap<number, string>, usesSasl: boolean, seed: number) {
     this.#addresses = addresses
-    this.#client = new Client(addresses)
+    this.#client = new Client(addresses, usesSasl)
     let serial = 0
     this.#contexts = WRITERS.map((_, index) => ({
-      client: new Client(addresses),
+      client: new Client(addresses, usesSasl),
       ledger: this.ledger,
       random: new Seeded(seed * 1000 + index),
       nextSerial: () => ++serial,

@@ -102,10 +102,14 @@ export function transactionalProducer(context: WriterContext): Writer {
     const topics = [{ topic: 'transactional', partitions: [0] }]
     await client.sendToLeader(TRANSACTION_STATE, 'AddPartitionsToTxn', { ...session, topics })
     const messages = createMessages(context, false)
+    const fingerprints = messages.map(({ value }) => fingerprintOf(value))
+    // Until a commit is requested, the transaction can only abort.
+    ledger.expectOutcome(fingerprints, false)
     await produce(context, TRANSACTIONAL, messages, session)
     const isCommitted = random.chance(0.6)
+    if (isCommitted) ledger.expectOutcome(fingerprints, undefined)
     await client.sendToLeader(TRANSACTION_STATE, 'EndTxn', { ...session, transactionResult: isCommitted })
-    for (const { value } of messages) ledger.acknowledgeOutcome(fingerprintOf(value), isCommitted)
+    ledger.expectOutcome(fingerprints, isCommitted)
     idleSession = session
   }
   return { partition: TRANSACTIONAL, pauseMs: 400, write }

@@ -1,0 +1,4 @@
+// The one SCRAM user of the seeds that authenticate.
+export const SASL_USER = { username: 'campaign', password: 'campaign-secret' } as const
+export const SASL_MECHANISM = 'SCRAM-SHA-256'
+export const JAAS_CONFIG: string = `org.apache.kafka.common.security.scram.ScramLoginModule required username="${SASL_USER.username}" password="${SASL_USER.password}";`
