@@ -5,7 +5,7 @@
 import { type Disk, DiskError } from '@ottla/base'
 
 /** A log on a full disk resumes once this many bytes are free, or `RESUME_FRACTION` of a small disk. */
-const RESUME_BYTES: number = 8 * 1024 * 1024
+const RESUME_BYTES: number = 64 * 1024 * 1024
 const RESUME_FRACTION = 0.02
 /** The maximum number of bytes to write before checking the disk again, because other programs also write there. */
 const MAX_ALLOWANCE_BYTES: number = 256 * 1024 * 1024
@@ -40,6 +40,13 @@ export class DiskSpaceGuard {
     this.#pendingBytes -= bytes
   }
 
+  /** Call this periodically, because the allowance does not reflect what others write to the disk. Throws DiskError. */
+  async recheck(): Promise<void> {
+    if (this.#allowedBytes === 0) return
+    const spareBytes = await this.#spareBytes()
+    if (spareBytes < 2 * this.#allowedBytes && this.#refreshing === null) this.#allowedBytes = 0
+  }
+
   /** True if a log that failed to write `neededBytes` may try again. */
   async hasSpaceToResume(neededBytes: number): Promise<boolean> {
     const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
@@ -59,10 +66,14 @@ export class DiskSpaceGuard {
   }
 
   async #refresh(bytes: number): Promise<void> {
-    const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
-    const spareBytes = freeBytes - reservedBytes(totalBytes) - this.#pendingBytes
+    const spareBytes = await this.#spareBytes()
     if (spareBytes < bytes) throw new DiskError('write', this.#path, 'ENOSPC')
     this.#allowedBytes = Math.max(bytes, Math.min(spareBytes / 2, MAX_ALLOWANCE_BYTES))
+  }
+
+  async #spareBytes(): Promise<number> {
+    const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
+    return freeBytes - reservedBytes(totalBytes) - this.#pendingBytes
   }
 }
 

@@ -64,6 +64,17 @@ describe('a full disk', () => {
   // Room for 50 records of 10 kB, of which retention keeps 10 to 15.
   const SMALL = { segmentBytes: 50_000, retentionBytes: 100_000 }
 
+  it('leaves space for metadata, even if another program has taken most of the disk since the first write', async () => {
+    const world = await formatted()
+    world.sim.capacityBytes = 100_000_000
+    const log = await create(world, await start(world))
+    await load(world, log, 1)
+    world.sim.account(98_500_000)
+    await load(world, log, 200, () => log.state === 'full')
+    expect(log.state).toBe('full')
+    expect((await world.sim.space('/logs')).freeBytes).toBeGreaterThan(900_000)
+  })
+
   it('deletes an expired segment that it has no space to rename', async () => {
     const world = await formatted()
     const log = await create(world, await start(world, SMALL))

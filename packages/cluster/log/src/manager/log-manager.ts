@@ -77,6 +77,7 @@ export interface LogManagerOptions {
 const DEFAULT_RETENTION_CHECK_MS = 300_000
 /** While a disk is full, retention runs at this interval in ms. Removing expired segments frees space for appends. */
 const FULL_DISK_CHECK_MS = 5_000
+const FREE_SPACE_CHECK_MS = 1000
 const READ_BUFFER_EXPIRY_MS = 60_000
 const DEFAULT_CHECKPOINT_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5_000
@@ -425,6 +426,9 @@ export class LogManager {
       for (const { state } of this.logs()) if (state === 'full') return await this.#runRetention()
     })
     for (const dir of this.dirs) {
+      scheduler.every(FREE_SPACE_CHECK_MS, async () => {
+        if (dir.online) await this.#spaceGuards.get(dir)!.recheck()
+      })
       const monitor = new UnlinkedFileMonitor(() => this.#logs.inDir(dir))
       scheduler.every(UNLINKED_FILE_CHECK_INTERVAL_MS, () => monitor.check())
       scheduler.every(
