@@ -14,10 +14,16 @@ import {
   type Timer,
 } from '@ottla/base'
 import { type LossEntry, type PartitionLog, parsePartitionDir, RemoteLogError } from '@ottla/log'
-import { LEADER_NONE, type MetadataDelta } from '@ottla/metadata'
+import { LEADER_NONE, type MetadataDelta, type PartitionRegistration } from '@ottla/metadata'
 import { type DataLoss, describeLostOffsets } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import { hasLostDisk, isBeyondRepair, judgeSuspectedLoss, succeedsLostLeader } from './data-loss-rules.ts'
+import {
+  bypassesAbsentReplicas,
+  hasLostDisk,
+  isBeyondRepair,
+  judgeSuspectedLoss,
+  succeedsLostLeader,
+} from './data-loss-rules.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
@@ -89,17 +95,33 @@ export class DataLossMonitor {
     if (topics === null || !this.#isRunning) return
     const { id, replicas } = this.#broker
     const { leaders, followers } = topics.localChanges(id)
-    for (const { topicId, partition, registration } of [...leaders, ...followers]) {
+    for (const { topicId, partition } of [...leaders, ...followers]) {
       const replica = replicas.get(topicId, partition)
       if (replica?.log == null) continue
       const before = topics.image.partition(topicId, partition)
-      // A crash right after a topic's creation can leave its replicas without a log, and loses nothing.
-      if (before !== undefined && replica.log.endOffset > 0 && succeedsLostLeader(before, registration, id)) {
-        const ranges = [{ from: replica.epochStartOffset, to: null }]
-        const reason = `the last in-sync replica lost its log, and this one took over in leader epoch ${registration.leaderEpoch}`
-        replicas.logs.losses.add({ partition: replica.name, status: 'reported', ranges, reason })
-      }
+      if (before !== undefined) this.#reportUncleanElection(replica, before)
       this.check(replica)
+    }
+  }
+
+  #reportUncleanElection(replica: Partition, before: PartitionRegistration): void {
+    const { id, metadata, replicas } = this.#broker
+    const { name, registration, log } = replica
+    const isReachable = (replicaId: number): boolean => {
+      const broker = metadata.image.cluster.broker(replicaId)
+      if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false
+      return !hasLostDisk(registration, replicaId, broker.directories)
+    }
+    const report = (cause: string): void => {
+      const ranges = [{ from: replica.epochStartOffset, to: null }]
+      const reason = `${cause}, and this one took over in leader epoch ${registration.leaderEpoch}`
+      replicas.logs.losses.add({ partition: name, status: 'reported', ranges, reason })
+    }
+    if (succeedsLostLeader(before, registration, id)) {
+      // A crash right after a topic's creation can leave its replicas without a log, and loses nothing.
+      if (log!.endOffset > 0) report('the last in-sync replica lost its log')
+    } else if (bypassesAbsentReplicas(before, registration, id, isReachable)) {
+      report('no in-sync replica was available')
     }
   }
 

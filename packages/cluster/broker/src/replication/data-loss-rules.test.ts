@@ -7,7 +7,13 @@ import {
   type PartitionRegistration,
 } from '@ottla/metadata'
 import { expect, it } from 'vitest'
-import { hasLostDisk, isBeyondRepair, judgeSuspectedLoss, succeedsLostLeader } from './data-loss-rules.ts'
+import {
+  bypassesAbsentReplicas,
+  hasLostDisk,
+  isBeyondRepair,
+  judgeSuspectedLoss,
+  succeedsLostLeader,
+} from './data-loss-rules.ts'
 import { registration } from './partition.test-support.ts'
 
 type Changes = Partial<PartitionRegistration>
@@ -52,4 +58,17 @@ it('only the unclean successor of a leader without a log reports a loss, and onl
   expect(succeedsLostLeader({ ...before, leader: 1 }, after, 1)).toBe(false)
   expect(succeedsLostLeader(before, { ...after, leaderRecoveryState: 0 }, 1)).toBe(false)
   expect(succeedsLostLeader(before, partition(UNCLEAN), 1)).toBe(false)
+})
+
+it.for<[string, Changes, Changes, boolean]>([
+  ['an absent eligible replica', { elr: [2] }, UNCLEAN, true],
+  ['an absent last leader', { lastKnownElr: [2] }, UNCLEAN, true],
+  ['a leader that has just failed', { leader: 2, isr: [2] }, UNCLEAN, true],
+  ['an absent eligible replica and a running last leader', { elr: [2], lastKnownElr: [3] }, UNCLEAN, true],
+  ['a last leader whose log was compared', { lastKnownElr: [3] }, UNCLEAN, false],
+  ['itself as the last leader', { lastKnownElr: [1] }, UNCLEAN, false],
+  ['no earlier leader', { lastKnownElr: [LEADER_NONE] }, UNCLEAN, false],
+  ['all records of an eligible replica', { elr: [2] }, { leader: 1 }, false],
+])('judges the election of a stale replica with %s', ([, before, after, expected]) => {
+  expect(bypassesAbsentReplicas(partition(before), partition(after), 1, (id) => id === 3)).toBe(expected)
 })

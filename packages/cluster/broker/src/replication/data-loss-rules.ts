@@ -51,3 +51,17 @@ export function succeedsLostLeader(
   if (!isElected || after.leaderRecoveryState !== LEADER_RECOVERING) return false
   return before.lastKnownElr.some((id) => id !== brokerId && directoryOf(after, id) === DIRECTORY_INCOMPLETE)
 }
+
+/** True if this broker was elected without the replicas that last had all committed records. */
+export function bypassesAbsentReplicas(
+  before: PartitionRegistration,
+  after: PartitionRegistration,
+  brokerId: number,
+  isReachable: (replicaId: number) => boolean,
+): boolean {
+  const isElected = before.leader !== brokerId && after.leader === brokerId
+  if (!isElected || after.leaderRecoveryState !== LEADER_RECOVERING) return false
+  const eligible = [...before.isr, ...before.elr]
+  const incumbents = eligible.length > 0 ? eligible : before.lastKnownElr.filter((id) => id !== LEADER_NONE)
+  return incumbents.length > 0 && !incumbents.some((id) => id === brokerId || isReachable(id))
+}

@@ -283,8 +283,11 @@ describe('a replicated partition', () => {
         .admin()
         .replicas.electLeaders('unclean', [{ topic: 'orders', partition: 0 }]),
     )
+    await t.clock.runFor(1000)
+    const estimate = { brokerId: 2, ranges: [{ from: 5, to: null }] }
+    expect(await t.reports()).toMatchObject([estimate])
     await t.restart(1)
-    expect(await t.reports()).toMatchObject([{ brokerId: 1, ranges: [{ from: 5, to: 6 }] }])
+    expect(await t.reports()).toMatchObject([{ brokerId: 1, ranges: [{ from: 5, to: 6 }] }, estimate])
   })
 })
 

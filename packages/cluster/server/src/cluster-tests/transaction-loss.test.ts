@@ -56,7 +56,7 @@ async function start(replicas: number[], properties: Record<string, string> = {}
         await clock.drive(admin().replicas.electLeaders('unclean', [STATE]))
       }
       await restart(1)
-      await acceptLoss(1)
+      for (const id of replicas) await acceptLoss(id)
     },
     health() {
       const kafka = cluster.client()
