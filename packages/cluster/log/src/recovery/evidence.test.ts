@@ -69,6 +69,16 @@ it('a partition that is moved by hand after a crash gets its records from the WA
   expect([await readValues(log), losses]).toEqual([['a', 'b'], []])
 })
 
+it('a partition that is moved by hand stays offline while the WAL of its old directory cannot be replayed', async () => {
+  const scene = await withRecords(['a', 'b'])
+  await scene.clock.runFor(1001)
+  scene.sim.powerCut({ writes: 'none' })
+  await scene.sim.rename('/logs/t-0', '/other/t-0')
+  scene.sim.faults.add({ operation: 'write', path: /t-0.*log$/, code: 'EIO' })
+  expect((await scene.restart()).log).toBeNull()
+  expect(await readValues((await scene.restart()).log)).toEqual(['a', 'b'])
+})
+
 it('a later entry in the WAL proves that a direct write was flushed', async () => {
   const scene = await withRecords([LARGE, 'a'])
   zeroSector(scene)
@@ -93,6 +103,26 @@ it('valid batches after an unexplained hole are kept and recorded as a possible 
     losses: [{ ranges: [{ from: 0, to: null }] }],
   })
   expect(scene.sim.peekDurable(scene.find(/-stray/)[0]!)!.equals(bytes)).toBe(true)
+})
+
+it('valid batches after a hole stay in their segment if there is no space for a copy', async () => {
+  const scene = await withRecords([LARGE, LARGE])
+  zeroSector(scene)
+  const bytes = scene.sim.peek(SEGMENT)!
+  scene.sim.faults.add({ operation: 'write', path: /-stray/, code: 'ENOSPC' })
+  expect((await scene.restart()).log.state).toBe('corrupt')
+  expect(scene.sim.peek(`${SEGMENT}.corrupt`)!.equals(bytes)).toBe(true)
+})
+
+it.for<[string, number, (scene: Scene) => void]>([
+  ['a hole, which a power cut can leave, keeps', 7, zeroSector],
+  ['a changed bit in the last write invalidates', -1, ({ sim }) => sim.flipBit(SEGMENT, 8 * 100_000)],
+])('%s the flush marker', async ([, intactEpoch, harm]) => {
+  const scene = await withRecords([LARGE, LARGE])
+  await scene.clock.drive(scene.manager.flushMarkers.write(7))
+  scene.sim.kill()
+  harm(scene)
+  expect((await startLogManager(scene, {}, { paths })).flushMarkers.intactEpoch).toBe(intactEpoch)
 })
 
 it('an interrupted last write is not a loss', async () => {

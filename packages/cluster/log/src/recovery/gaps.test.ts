@@ -96,6 +96,14 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
   })
 })
 
+it.for(['.index', '.timeindex'])('either index proves a gap in a compacted log: without %s', async (suffix) => {
+  const world = await stopped('unclean')
+  deleteAll(world.sim, /ottla-segments/)
+  world.sim.truncateAtRest(file(4), 3 * BATCH)
+  world.sim.truncateAtRest(file(4, suffix), 0)
+  expect((await start(world, true)).get('t', 0)!.damage).toContain('7 to 8')
+})
+
 it('the empty segment in the place of a lost one does not delay retention', async () => {
   const world = await stopped('clean')
   world.sim.deleteAtRest(file(0))

@@ -68,6 +68,17 @@ it.for(['clean', 'unclean'])('a transaction index with a changed producer id is 
   expect((await t.start()).get('t', 0)!.abortedTransactions(0, 6)).toMatchObject(ABORTED)
 })
 
+it.for<[string, (bytes: Buffer) => Buffer]>([
+  ['is truncated', (bytes) => bytes.subarray(0, -1)],
+  ['names an earlier segment', (bytes) => bytes.fill(0, 10)],
+  ['names a later segment', (bytes) => bytes.fill(9, 25, 26)],
+])('a transaction index that %s is rebuilt, even without the inventory', async ([, harm]) => {
+  const t = await stoppedLog('clean')
+  t.deleteAll(/ottla-segments/)
+  t.sim.corrupt(segment(2, '.txnindex'), harm)
+  expect((await t.start()).get('t', 0)!.abortedTransactions(0, 6)).toMatchObject(ABORTED)
+})
+
 it.for([
   ['the first segment and the epochs', 'clean', /0{20}\.|leader-epoch/, { from: 0, to: 2 }],
   ['the first segment and the epochs', 'unclean', /0{20}\.|leader-epoch/, { from: 0, to: 2 }],

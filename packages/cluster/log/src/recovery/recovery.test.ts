@@ -1,4 +1,5 @@
 /** Tests starts with leftover files, and with missing or damaged files next to valid segments. */
+import { randomUuid } from '@ottla/base'
 import { batchSizeInBytes, ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { batch, CLIENT, config, makeWorld, openLog, readValues, type TestWorld } from '../testkit.test-support.ts'
@@ -29,6 +30,13 @@ async function write(world: TestWorld, name: string, bytes: Buffer): Promise<voi
 
 function names(world: TestWorld): string[] {
   return world.sim.paths().map((path) => path.slice('/logs/t-0/'.length))
+}
+
+function segmentPaths(world: TestWorld): string[] {
+  return world.sim
+    .paths()
+    .filter((path) => path.endsWith('.log'))
+    .sort()
 }
 
 const starts: [string, Partial<OpenLogOptions>][] = [
@@ -96,6 +104,20 @@ describe.each(starts)('after a %s stop', (stop, options) => {
     expect(Number(second!.slice(0, 20))).toBeLessThan(third)
   })
 
+  it('a finished compaction leaves the earlier segments alone', async () => {
+    const { world, values } = await closedLog()
+    const second = segmentPaths(world)[1]!
+    await world.sim.rename(second, `${second}.swap`)
+    expect(await readValues(await openLog(world, options))).toEqual(values)
+  })
+
+  it('an unfinished compaction replaces nothing', async () => {
+    const { world, values } = await closedLog()
+    await write(world, '00000000000000000000.log.swap', batch(['value-0']))
+    await write(world, '00000000000000000000.index.cleaned', Buffer.alloc(0))
+    expect(await readValues(await openLog(world, options))).toEqual(values)
+  })
+
   it('a log whose end is below its start becomes empty; after a clean stop it is refused', async () => {
     const { world } = await closedLog()
     await write(world, 'leader-epoch-checkpoint', Buffer.from('0\n1\n0 500\n'))
@@ -109,6 +131,7 @@ describe.each(starts)('after a %s stop', (stop, options) => {
       return
     }
     expect([log.logStartOffset, log.endOffset, log.state]).toEqual([500, 500, 'online'])
+    expect(log.activeProducers()).toEqual([])
     expect(log.append(batch(['new']), CLIENT).baseOffset).toBe(500)
   })
 })
@@ -194,4 +217,90 @@ it('a batch whose length was damaged after a clean stop is an error when it is r
     await world.clock.drive(log.abandon())
   }
   expect(refused).toBeGreaterThan(20)
+})
+
+describe('a log is refused', () => {
+  const flipLastByte = (world: TestWorld, path: string) =>
+    world.sim.flipBit(path, 8 * (world.sim.peek(path)!.length - 1))
+
+  it('if its last batch is damaged after a clean stop, and its time index ends before its offset index', async () => {
+    const world = makeWorld()
+    const log = await openLog(world, SMALL)
+    for (const value of ['a', 'b', 'c', 'd']) log.append(batch([value]), CLIENT)
+    await world.clock.drive(log.close())
+    flipLastByte(world, segmentPaths(world)[0]!)
+    expect((await openLog(world, { ...SMALL, cleanShutdown: true })).state).toBe('corrupt')
+  })
+
+  it('if a full verification finds damage in a flushed segment', async () => {
+    const { world } = await closedLog()
+    flipLastByte(world, segmentPaths(world)[0]!)
+    expect((await openLog(world, { ...SMALL, recoveryPoint: 30, verifiesAllSegments: true })).state).toBe('corrupt')
+  })
+
+  it('if damage prevents it from rebuilding the producer state', async () => {
+    const { world } = await closedLog()
+    for (const path of world.sim.paths()) if (path.endsWith('.snapshot')) world.sim.deleteAtRest(path)
+    world.sim.truncateAtRest(segmentPaths(world)[0]!, 100)
+    expect((await openLog(world, { ...SMALL, recoveryPoint: 30 })).state).toBe('corrupt')
+  })
+
+  it('if its segments overlap', async () => {
+    const { world } = await closedLog()
+    const [first, second] = segmentPaths(world)
+    world.sim.corrupt(first!, (bytes) => Buffer.concat([bytes, world.sim.peek(second!)!]))
+    expect((await openLog(world, SMALL)).state).toBe('corrupt')
+  })
+
+  it('and keeps its bytes if a flushed batch looks torn', async () => {
+    const { world } = await closedLog()
+    const last = segmentPaths(world).at(-1)!
+    world.sim.corrupt(last, (bytes) => bytes.subarray(0, -1))
+    const bytes = Buffer.from(world.sim.peek(last)!)
+    await openLog(world, { ...SMALL, recoveryPoint: 30 })
+    expect(world.sim.peek(`${last}.corrupt`)).toEqual(bytes)
+  })
+})
+
+it.for([false, true])(
+  'epochs that contradict the batches are rebuilt, except remote ones (tiered: %s)',
+  async (isTiered) => {
+    const world = makeWorld()
+    const log = await openLog(world, { logStartOffset: 10 })
+    for (const leaderEpoch of [2, 2, 4]) log.append(batch(['a']), { ...CLIENT, leaderEpoch })
+    await world.clock.drive(log.close())
+    await write(world, 'leader-epoch-checkpoint', Buffer.from('0\n3\n1 0\n2 10\n4 11\n'))
+    await openLog(world, { isTiered })
+    const rebuilt = isTiered ? '0\n3\n1 0\n2 10\n4 12\n' : '0\n2\n2 10\n4 12\n'
+    expect(String(world.sim.peek('/logs/t-0/leader-epoch-checkpoint'))).toBe(rebuilt)
+  },
+)
+
+it('missing epochs are rebuilt from all segments, even after a clean stop', async () => {
+  const world = makeWorld()
+  const log = await openLog(world)
+  for (const leaderEpoch of [2, 4]) {
+    log.append(batch(['a']), { ...CLIENT, leaderEpoch })
+    log.roll()
+  }
+  await world.clock.drive(log.close())
+  world.sim.deleteAtRest('/logs/t-0/leader-epoch-checkpoint')
+  const reopened = await openLog(world, { cleanShutdown: true, recoveryPoint: 2 })
+  expect(reopened.endOffsetForEpoch(3)).toEqual({ epoch: 2, endOffset: 1 })
+})
+
+it('a producer snapshot beyond the end is removed, so that it cannot turn a retry into a duplicate', async () => {
+  const { world } = await closedLog()
+  const snapshot = '00000000000000000030.snapshot'
+  expect(names(world)).toContain(snapshot)
+  world.sim.truncateAtRest(segmentPaths(world).at(-1)!, 0)
+  await openLog(world, SMALL)
+  expect(names(world)).not.toContain(snapshot)
+})
+
+it('the log of a deleted topic keeps its own topic id', async () => {
+  const world = makeWorld()
+  const [topicId, currentTopicId] = [randomUuid(world.random), randomUuid(world.random)]
+  await world.clock.drive((await openLog(world, { topicId })).close())
+  expect(await openLog(world, { currentTopicId })).toMatchObject({ state: 'online', topicId })
 })

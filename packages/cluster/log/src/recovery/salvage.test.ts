@@ -1,5 +1,6 @@
 import { randomUuid } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
+import { LogDir } from '../directory/log-dir.ts'
 import type { LogManager } from '../manager/log-manager.ts'
 import { segmentFileName } from '../segment/format.ts'
 import {
@@ -10,6 +11,9 @@ import {
   startLogManager,
   type TestWorld,
 } from '../testkit.test-support.ts'
+import { findLogs } from './find-logs.ts'
+import { checkForLosses } from './offline-check.ts'
+import { salvageLog } from './salvage.ts'
 
 /** Each value is its own offset. The segments begin at 0, 4 and 8, and the leader epochs at 0, 3, 6 and 9. */
 const VALUES = Array.from({ length: 12 }, (_, offset) => String(offset).padStart(2, '0'))
@@ -78,6 +82,11 @@ describe('a salvage keeps every intact record and the end offset', () => {
     ['the last base offset of the log is inflated', flip(8, 3, 6), [11]],
     ['a leader epoch is inflated', flip(8, 2, 14), [10]],
     ['a sealed segment is truncated', (sim) => sim.truncateAtRest(segment(4), 3 * BATCH_BYTES), [7]],
+    [
+      'garbage follows a sealed segment',
+      (sim) => sim.corrupt(segment(4), (bytes) => Buffer.concat([bytes, Buffer.alloc(99, 'x')])),
+      [],
+    ],
     ['the last segment is truncated', (sim) => sim.truncateAtRest(segment(8), 3 * BATCH_BYTES), [11]],
     ['the first segment is deleted', (sim) => sim.deleteAtRest(segment(0)), [0, 1, 2, 3]],
     ['a middle segment is deleted', (sim) => sim.deleteAtRest(segment(4)), [4, 5, 6, 7]],
@@ -159,4 +168,74 @@ it('a read at the salvaged end of a segment returns the next records', async () 
   const log = (await start(world)).get('t', 0)!
   expect(await log.read(6, 1000)).toMatchObject({ baseOffset: 8 })
   expect(await log.read(6, 1000, { limitOffset: 8 })).toMatchObject({ baseOffset: 6, nextOffset: 8 })
+})
+
+it('a salvage rewrites only the segments whose loss was accepted', async () => {
+  const world = await stoppedLog()
+  for (const base of [0, 4]) zero(base, 1, 2)(world.sim)
+  const plan = { logStartOffset: 0, endOffset: 12, cleanedOffset: 0, segments: [4] }
+  await salvageLog(world, '/logs/t-0', plan, { id: TOPIC_ID, remoteEndOffset: () => null })
+  expect(world.sim.paths().filter((path) => path.endsWith('.damaged'))).toEqual([expect.stringContaining(segment(4))])
+})
+
+it.for([
+  [null, 12],
+  [4, 4],
+] as const)('a log without segments whose remote records end at %s starts over at %i', async ([remoteEnd, base]) => {
+  const world = await stoppedLog()
+  for (const deleted of [0, 4, 8]) world.sim.deleteAtRest(segment(deleted))
+  const plan = { logStartOffset: 0, endOffset: 12, cleanedOffset: 0, segments: [] }
+  await salvageLog(world, '/logs/t-0', plan, { id: TOPIC_ID, remoteEndOffset: () => remoteEnd })
+  expect(world.sim.paths().filter((path) => path.endsWith('.log'))).toEqual([segment(base)])
+  // Remote records are found by their leader epochs.
+  expect(world.sim.paths().includes('/logs/t-0/leader-epoch-checkpoint')).toBe(remoteEnd !== null)
+})
+
+describe('the check of a stopped node', () => {
+  const removeDirectory: Harm = (sim) => sim.removeDir('/logs/t-0')
+
+  async function checked(...harms: Harm[]) {
+    const world = await stoppedLog()
+    for (const harm of harms) await harm(world.sim)
+    const dir = await LogDir.open({ path: '/logs', world })
+    const [found] = await findLogs(world, [dir], (_dir, error) => expect.unreachable(error.message))
+    const check = () => checkForLosses(world, found!)
+    await check()
+    return { sim: world.sim, losses: dir.losses, check }
+  }
+
+  it.for([
+    ['a damaged end', zero(8, 2, 4), { from: 10, to: 12 }],
+    ['a missing log', removeDirectory, { from: 0, to: 12 }],
+  ] as const)('records %s, and does not undo its acceptance', async ([, harm, range]) => {
+    const { losses, check } = await checked(harm)
+    expect(losses.all()).toMatchObject([{ status: 'suspected', ranges: [range] }])
+    losses.update({ ...losses.all()[0]!, status: 'accepted' })
+    await check()
+    expect(losses.all()).toMatchObject([{ status: 'accepted' }])
+  })
+
+  it('warns that more records may have followed after a crash', async () => {
+    const { losses } = await checked(zero(8, 2, 4), (sim) => sim.deleteAtRest('/logs/.kafka_cleanshutdown'))
+    expect(losses.all()[0]!.ranges.at(-1)).toEqual({ from: 12, to: null })
+  })
+
+  it.for([
+    ['a damaged end', zero(8, 2, 4)],
+    ['a missing log', removeDirectory],
+  ] as const)('records %s in addition to an earlier loss', async ([, harm]) => {
+    const { losses, check } = await checked(harm)
+    losses.remove('t-0', () => true)
+    losses.add({ partition: 't-0', status: 'reported', ranges: [{ from: 1, to: 2 }], reason: 'an unclean election' })
+    await check()
+    expect(losses.all()).toMatchObject([{ status: 'reported' }, { status: 'suspected' }])
+  })
+
+  it('withdraws its entry once the file is restored', async () => {
+    const { sim, losses, check } = await checked(flip(8, 3, 68))
+    expect(losses.all()).toHaveLength(1)
+    flip(8, 3, 68)(sim)
+    await check()
+    expect(losses.all()).toEqual([])
+  })
 })

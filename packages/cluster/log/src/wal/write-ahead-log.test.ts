@@ -104,6 +104,12 @@ describe('group commit', () => {
     expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b', 'c'])
   })
 
+  it('pads a commit with zeros, and not with the remains of a larger one', async () => {
+    const t = await setUp(1)
+    await t.produce('x'.repeat(1000), 'a')
+    expect((await t.restartAfterPowerLoss()).flushMarkers.intactEpoch).toBe(7)
+  })
+
   it('continues while a checkpoint flushes the segment', async () => {
     const t = await setUp(1, { fileBytes: 1 })
     t.sim.faults.hang(SEGMENT)
@@ -278,6 +284,27 @@ describe('disk errors', () => {
     expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
   })
 
+  it.each([
+    ['write', 'ENOSPC'],
+    ['sync', 'EIO'],
+  ] as const)('keep the entries of an abandoned log after a %s has failed with %s', async (operation, code) => {
+    const t = await setUp(1)
+    await t.produce('a')
+    const heal = t.sim.faults.add({ operation, path: SEGMENT, code, times: Infinity })
+    await t.clock.runFor(60_000)
+    await t.clock.drive(t.log.abandon())
+    heal()
+    expect(await t.clock.drive(t.log.onRenameFailed())).toBe(false)
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
+  })
+
+  it('take the directory offline if a commit cannot be written', async () => {
+    const t = await setUp(1)
+    t.sim.faults.add({ operation: 'write', path: WAL_FILE, code: 'EIO' })
+    await t.produce('a')
+    expect([t.manager.dirs[0]!.online, t.log.flushedOffset]).toEqual([false, 0])
+  })
+
   it('never replay a commit that did not fit', async () => {
     const t = await setUp(2)
     await t.produce('a')
@@ -327,6 +354,14 @@ describe('markers after a kill', () => {
     const manager = await startLogManager(t)
     // A marker without a WAL would be reported as a loss of acknowledged records.
     expect([await valuesOf(manager), manager.flushMarkers.intactEpoch]).toEqual([['a', 'b'], 7])
+  })
+
+  it('reveal that a segment has lost the records before its first entry', async () => {
+    const t = await setUp(1)
+    await t.produce('x'.repeat(200_000), 'a')
+    t.sim.kill()
+    t.sim.truncateAtRest(segmentOf(t.log), 0)
+    expect((await replay(t))?.problems).toEqual([expect.stringContaining('lacks records at position 0')])
   })
 
   it('are void in the directory of a deleted partition', async () => {
@@ -502,6 +537,16 @@ describe('a damaged WAL', () => {
     t.sim.corrupt(files[last]!, (bytes) => bytes.fill(0, bytes.indexOf('k-b')))
     const manager = await startLogManager(t)
     expect([await valuesOf(manager), manager.flushMarkers.intactEpoch]).toEqual([['a'], 7])
+  })
+
+  it.each([
+    ['payload', ENTRY_OVERHEAD_BYTES + 30, ['t-0']],
+    ['header', 2, ['t-0', 't-1']],
+  ])('makes each partition suspect that a damaged %s may belong to', async (_part, byte, suspects) => {
+    const t = await crashed()
+    t.sim.flipBit(t.walFiles()[0]!, 8 * byte)
+    const { losses } = await startLogManager(t)
+    expect(new Set(losses.all().map(({ partition }) => partition))).toEqual(new Set(suspects))
   })
 
   it('is noticed if an earlier file has lost whole entries', async () => {
