@@ -38,6 +38,7 @@ it.for<[string, Changes, boolean]>([
   ['a leader with a follower', { leader: 1, isr: [1, 2] }, false],
   ['a follower', { leader: 2, isr: [2] }, false],
   ['the last leader', { lastKnownElr: [1] }, true],
+  ['a replica without a known last leader', { lastKnownElr: [LEADER_NONE] }, true],
   ['a replica that awaits the last leader', { lastKnownElr: [2] }, false],
   ['a replica that awaits an eligible one', { elr: [2], lastKnownElr: [1] }, false],
   ['a replica whose only alternative is damaged', { elr: [2], directories: ['a', DIRECTORY_LOST] }, true],

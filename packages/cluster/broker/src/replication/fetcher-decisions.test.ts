@@ -8,6 +8,7 @@ import {
   type FetchCandidate,
   isStaleResponse,
   type LeaderOffset,
+  leaderLacksBatch,
   mayFetch,
 } from './fetcher-decisions.ts'
 
@@ -123,4 +124,12 @@ describe('checkRemoteStart', () => {
   ])('%s', (_, start, localStart, errorCode) => {
     expect(checkRemoteStart(10, start, localStart)).toBe(errorCode)
   })
+})
+
+it.for([
+  ['CORRUPT_MESSAGE', true],
+  ['KAFKA_STORAGE_ERROR', true],
+  ['FENCED_LEADER_EPOCH', false],
+] as const)('%s means that the leader lacks the next batch: %s', ([error, expected]) => {
+  expect(leaderLacksBatch({ kind: 'retry', errorCode: ErrorCode[error] })).toBe(expected)
 })

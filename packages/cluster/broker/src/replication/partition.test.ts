@@ -309,6 +309,13 @@ describe('a replicated partition', () => {
     expect(saved !== null).toBe(state === LEADER_RECOVERING)
   })
 
+  it('no longer commits alone once it has proposed a follower', async () => {
+    const role = (await led({ replicas: [BROKER, 2] })).partition.leaderRole!
+    expect(role.commitsAlone).toBe(true)
+    role.followerFetched(2, 0)
+    expect(role.commitsAlone).toBe(false)
+  })
+
   it('serves reads as a follower until it is closed', async () => {
     const { partition } = await led()
     partition.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 }))

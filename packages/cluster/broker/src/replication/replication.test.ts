@@ -111,6 +111,17 @@ describe('replication', () => {
     await expectEqualLogs(cluster, 'orders', [1, 2])
   })
 
+  it('a follower that has crashed saves a truncated tail, because its high watermark may be stale', async () => {
+    const cluster = await TestCluster.start(2, QUICK)
+    await cluster.createTopic('orders', [1, 2])
+    for (const value of ['a', 'b']) await cluster.produced(1, 'orders', value)
+    cluster.kill(2)
+    cluster.stopReplication()
+    await cluster.startBroker(2)
+    const saved = await cluster.clock.drive(cluster.partition(2, 'orders').followerRole!.truncateTo(1))
+    expect(saved).toMatchObject({ from: 1, to: 2, wereCommitted: false })
+  })
+
   it('a follower that hangs leaves the ISR, and joins again later. The leader epoch stays the same', async () => {
     const cluster = await TestCluster.start(2, QUICK)
     await cluster.createTopic('orders', [1, 2])
