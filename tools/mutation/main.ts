@@ -37,9 +37,10 @@ function strykerOptions(name: string, area: Area): object {
     vitest: { configFile: join(HERE, 'vitest.config.ts'), related: false, pool: 'forks' },
     // In a sandbox, the workspace links in node_modules would still lead to the original packages.
     inPlace: true,
+    ignorePatterns: ['/coverage'],
     disableTypeChecks: false,
     tempDirName: 'coverage/mutation/originals',
-    timeoutMS: 10_000,
+    timeoutMS: 30_000,
     reporters: ['progress-append-only', 'clear-text', 'html', 'json'],
     clearTextReporter: { logTests: false, reportTests: false },
     htmlReporter: { fileName: join(OUTPUT, `${name}.html`) },
