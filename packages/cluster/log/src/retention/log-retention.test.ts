@@ -50,6 +50,24 @@ describe('retention', () => {
     expect(await readValues(log)).toEqual(['expired', 'old', 'recent'])
   })
 
+  it('starts over if a truncation closes a file that it is reading', async () => {
+    const world = makeWorld()
+    const { clock, sim } = world
+    const previous = await openLog(world)
+    for (const value of ['a', 'b']) {
+      previous.append(batch([value]), CLIENT)
+      previous.roll()
+    }
+    await clock.drive(previous.close())
+    const log = await openLog(world, { config: config({ retentionMs: 10_000 }), recoveryPoint: 2 })
+    log.updateHighWatermark(2)
+    sim.faults.add({ operation: 'read', delayMs: 1000 })
+    const deleting = log.deleteOldSegments()
+    await clock.settle()
+    const [deleted] = await clock.drive(Promise.all([deleting, log.truncateFullyAndStartAt(5)]))
+    expect(deleted).toBe(0)
+  })
+
   it('does not move the log start beyond the target of a running truncation', async () => {
     const world = makeWorld()
     const checkpoint = Promise.withResolvers<void>()

@@ -76,6 +76,8 @@ export class LogRetention {
     const { config, isTiered } = log
     const { endOffset } = log.offsets
     const snapshot = log.segments.snapshot()
+    // If compaction has joined segments meanwhile, for example, the count is wrong. The next run starts over.
+    const isCurrent = (): boolean => log.readable && log.isTiered === isTiered && log.segments.isCurrent(snapshot)
     let count = await countDeletable({
       segments: snapshot.segments,
       config: isTiered
@@ -93,9 +95,11 @@ export class LogRetention {
       },
       modifiedMs: async (segment) =>
         segment.deferredBytes > 0 ? log.world.clock.now() : await log.reader.modifiedMs(segment),
+    }).catch((error: unknown) => {
+      // The count holds no lease, so a truncation can close and remove the files that it reads.
+      if (error instanceof DiskError && !isCurrent()) return 0
+      throw error
     })
-    // If compaction has joined segments meanwhile, for example, the count is wrong. The next run starts over.
-    const isCurrent = (): boolean => log.readable && log.isTiered === isTiered && log.segments.isCurrent(snapshot)
     if (!isCurrent()) return 0
     // Records that were appended during the count have not expired.
     if (log.offsets.endOffset > endOffset) count = Math.min(count, snapshot.segments.length - 1)
