@@ -12,7 +12,10 @@ export interface SavedRecords {
   readonly to: number
   /** True if some of the records were below this replica's high watermark. */
   readonly wereCommitted: boolean
-  readonly path: string
+  /** The records below this offset were only in the object store, and are not in the copy. */
+  readonly localFrom: number
+  /** null if none of the records were local. */
+  readonly path: string | null
 }
 
 export class FollowerRole {
@@ -109,12 +112,14 @@ export class FollowerRole {
     await this.#trackTruncation(async () => {
       const from = Math.max(log.logStartOffset, offset)
       const to = log.endOffset
-      const wereCommitted = from < log.highWatermark
+      // Only committed records are uploaded, whatever the checkpointed high watermark says.
+      const wereCommitted = from < Math.max(log.highWatermark, log.localStartOffset)
       // The checkpointed high watermark lags by seconds, so also save a copy when the whole log is truncated.
       const isTail = !wereCommitted && !this.#distrustsLeader && from > log.logStartOffset
-      const first = Math.max(from, log.localStartOffset)
-      if (first < to && (!isTail || this.#hasStaleHighWatermark)) {
-        saved = { from: first, to, wereCommitted, path: await log.preserveFrom(first, { isTail }) }
+      const localFrom = Math.max(from, log.localStartOffset)
+      if (from < to && (!isTail || this.#hasStaleHighWatermark)) {
+        const path = localFrom < to ? await log.preserveFrom(localFrom, { isTail }) : null
+        saved = { from, to, wereCommitted, localFrom, path }
       }
       await log.truncateTo(from)
     })

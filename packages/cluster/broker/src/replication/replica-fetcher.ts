@@ -391,10 +391,16 @@ export class ReplicaFetcher {
 
   #logTruncation(saved: SavedRecords | null, { partition }: FollowedPartition): void {
     if (saved === null) return
-    const { from, to, wereCommitted, path } = saved
+    const { from, to, wereCommitted, localFrom, path } = saved
+    const copies = path === null ? [] : [`this replica's copy is kept in ${path}`]
+    if (from < localFrom) {
+      copies.push(
+        `the segments with offsets ${from}-${localFrom - 1} in the object store remain until the log start passes them`,
+      )
+    }
     // A mirror deliberately truncates committed records when its source does.
     if (wereCommitted && !partition.isReadOnly) {
-      const reason = `the elected leader lacked committed records; this replica's copy is kept in ${path}`
+      const reason = `the elected leader lacked committed records; ${copies.join(', and ')}`
       this.#options.logs.losses.add({ partition: partition.name, status: 'reported', ranges: [{ from, to }], reason })
     }
     const what = wereCommitted ? 'committed records' : 'records that may have been committed'
@@ -406,7 +412,7 @@ export class ReplicaFetcher {
         leader: partition.registration.leader,
         from,
         to,
-        kept: path,
+        kept: path ?? 'in the object store',
       },
     )
   }

@@ -78,6 +78,33 @@ it('after an unclean election, readers get only the history of the new leader', 
   expect(await t.read()).toEqual(written)
 })
 
+it.for([
+  { localSegments: 0, laterSegments: 1 },
+  { localSegments: 1, laterSegments: 1 },
+  { localSegments: 0, laterSegments: 5 },
+])(
+  'reports and keeps the remote records that an unclean election abandons: %o',
+  async ({ localSegments, laterSegments }) => {
+    const t = await TieredCluster.start({ replicas: [1, 2], configs: { 'unclean.leader.election.enable': 'true' } })
+    await t.write(1)
+    await t.cluster.stop(2)
+    await t.write(3)
+    await t.allRemote()
+    const uploaded = t.keys()
+    await t.write(localSegments)
+    await t.cluster.stop(1)
+    await t.run(t.cluster.start(2))
+    await t.write(laterSegments)
+    await t.allRemote()
+    await t.run(t.cluster.start(1))
+    await t.pass(70_000)
+    const losses = t.cluster.node(1).broker.dataLosses.reported('history-0')
+    expect(losses).toMatchObject([{ ranges: [{ from: 3, to: 12 + 3 * localSegments }] }])
+    expect(losses[0]!.reason).toContain('offsets 3-11 in the object store')
+    expect(t.keys()).toEqual(expect.arrayContaining(uploaded))
+  },
+)
+
 it('continues in another log directory', async () => {
   const t = await TieredCluster.start()
   const written = await t.write(3)
