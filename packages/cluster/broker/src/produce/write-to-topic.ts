@@ -1,5 +1,6 @@
 /** Records that a broker itself writes to ordinary topics. */
 import { backoffMs, type Clock, type Logger, sleep } from '@ottla/base'
+import type { TopicImage } from '@ottla/metadata'
 import {
   createProduceRequest,
   createProduceRequestPartitionProduceData,
@@ -41,24 +42,28 @@ export interface TopicWriter {
  */
 export async function writeToTopic(
   options: TopicWriter,
-  topic: string,
+  name: string,
   partitionHint: number,
   batch: Buffer,
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const errorCode = await attemptOnce(options, topic, partitionHint, batch)
+    const topic = options.metadata.image.topics.topic(name)
+    if (topic === undefined) throw new Error(`the topic ${name} does not exist`)
+    const index = partitionHint % topic.partitions.size
+    const errorCode = await attemptOnce(options, topic, index, batch)
     if (errorCode === ErrorCode.NONE) return
-    if (!RETRIABLE_ERRORS.has(errorCode) || attempt === MAX_ATTEMPTS) throw new Error(errorInfo(errorCode).text)
+    if (!RETRIABLE_ERRORS.has(errorCode) || attempt === MAX_ATTEMPTS) {
+      const { leader } = topic.partitions.get(index)!
+      const location = leader < 0 ? '' : ` on broker ${leader}`
+      throw new Error(`a write to ${name}-${index}${location} failed: ${errorInfo(errorCode).text}`)
+    }
     await sleep(options.clock, backoffMs(attempt - 1, RETRY_BACKOFF_MS, Infinity))
   }
 }
 
 /** Resolves to NONE or an error code. */
-async function attemptOnce(options: TopicWriter, name: string, partitionHint: number, batch: Buffer): Promise<number> {
-  const { id, metadata, replicas, peers, logger } = options
-  const topic = metadata.image.topics.topic(name)
-  if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-  const index = partitionHint % topic.partitions.size
+async function attemptOnce(options: TopicWriter, topic: TopicImage, index: number, batch: Buffer): Promise<number> {
+  const { id, replicas, peers, logger } = options
   const leader = topic.partitions.get(index)!.leader
   if (leader < 0) return ErrorCode.LEADER_NOT_AVAILABLE
   if (leader === id) {
@@ -70,7 +75,9 @@ async function attemptOnce(options: TopicWriter, name: string, partitionHint: nu
     return await new Promise((resolve) => partition.whenAcknowledged(result.lastOffset, ACKS_ALL, resolve))
   }
   const data = createProduceRequestPartitionProduceData({ index, records: batch })
-  const topicData = [createProduceRequestTopicProduceData({ name, topicId: topic.id, partitionData: [data] })]
+  const topicData = [
+    createProduceRequestTopicProduceData({ name: topic.name, topicId: topic.id, partitionData: [data] }),
+  ]
   const request = createProduceRequest({ acks: ACKS_ALL, timeoutMs: PRODUCE_TIMEOUT_MS, topicData })
   try {
     const { responses } = await peers.request(leader, ProduceRequestType, request, PRODUCE_VERSION)

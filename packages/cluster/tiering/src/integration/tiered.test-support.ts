@@ -1,7 +1,7 @@
 /** A simulated cluster with the tiered topic `history`. Each of its segments has the records of about one second. */
 
 import type { Admin, Kafka, OffsetPosition, Producer } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { checkHealth, readRanges } from '@ottla/client/internal'
 import type { SimBucket } from '@ottla/io-sim'
 import type { PartitionLog } from '@ottla/log'
 import { loadOptionalParts } from '@ottla/server'
@@ -110,6 +110,10 @@ export class TieredCluster {
   /** The keys in the bucket with this ending, by offset. */
   keys(suffix = '.log'): string[] {
     return [...this.bucket.objects.keys()].filter((key) => key.endsWith(suffix)).sort()
+  }
+
+  problems(): ReturnType<typeof checkHealth> {
+    return this.run(checkHealth(this.kafka.engine, this.admin))
   }
 
   metric(name: string, broker: number = this.cluster.leaderOf(AT.topic)): number | undefined {

@@ -1,9 +1,6 @@
-import { checkHealth } from '@ottla/client/internal'
 import { SimBucket } from '@ottla/io-sim'
 import { expect, it } from 'vitest'
 import { AT, TieredCluster } from './tiered.test-support.ts'
-
-const problemsOf = (t: TieredCluster) => t.run(checkHealth(t.kafka.engine, t.admin))
 
 it('a follower keeps the segments that its leader has uploaded to a store that is not shared', async () => {
   const t = await TieredCluster.start({ replicas: [1, 2] })
@@ -14,7 +11,7 @@ it('a follower keeps the segments that its leader has uploaded to a store that i
   await t.allRemote()
   await t.pass(10_000)
   expect(t.log(2).localStartOffset).toBe(0)
-  expect(await problemsOf(t)).toMatchObject([
+  expect(await t.problems()).toMatchObject([
     {
       subject: 'history-0',
       problem: 'tiered storage',
@@ -49,12 +46,12 @@ it.for([
   t.bucket.fault = (operation) => (operation === 'put' ? 'fail' : undefined)
   await t.pass(30_000)
   expect(t.log().localStartOffset).toBe(3)
-  expect(await problemsOf(t)).toHaveLength(1)
+  expect(await t.problems()).toHaveLength(1)
   t.bucket.heal()
   await t.allRemote()
   expect(t.bucket.objects.get(key)).toEqual(object)
   expect(await t.read()).toEqual(written)
-  expect(await problemsOf(t)).toEqual([])
+  expect(await t.problems()).toEqual([])
 })
 
 it('nothing is uploaded again to a store that lacks the other segments too', async () => {
@@ -62,7 +59,7 @@ it('nothing is uploaded again to a store that lacks the other segments too', asy
   t.bucket.objects.clear()
   await t.pass(60_000)
   expect([t.log().localStartOffset, t.bucket.objects.size]).toEqual([0, 0])
-  expect(await problemsOf(t)).toHaveLength(1)
+  expect(await t.problems()).toHaveLength(1)
 })
 
 it('a flipped bit in a transaction index fails the read and the health check until it is repaired', async () => {
@@ -79,11 +76,11 @@ it('a flipped bit in a transaction index fails the read and the health check unt
   const producerIdByte = manifest.segmentIndexes.transaction.position + 9
   indexes[producerIdByte]! ^= 64
   await expect(t.read()).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
-  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('checksum') as string }])
+  expect(await t.problems()).toMatchObject([{ details: expect.stringContaining('checksum') as string }])
   indexes[producerIdByte]! ^= 64
   await t.pass(90_000)
   expect(await t.read()).toEqual(written)
-  expect(await problemsOf(t)).toEqual([])
+  expect(await t.problems()).toEqual([])
 })
 
 it('failing uploads make the cluster unhealthy', async () => {
@@ -91,10 +88,10 @@ it('failing uploads make the cluster unhealthy', async () => {
   t.bucket.fault = () => 'fail'
   await t.write(3)
   await t.pass(3000)
-  expect(await problemsOf(t)).toMatchObject([{ details: expect.stringContaining('uploaded') as string }])
+  expect(await t.problems()).toMatchObject([{ details: expect.stringContaining('uploaded') as string }])
   t.bucket.heal()
   await t.allRemote()
-  expect(await problemsOf(t)).toEqual([])
+  expect(await t.problems()).toEqual([])
 })
 
 it('a timestamp in the future does not keep an uploaded segment on the disk', async () => {
@@ -114,7 +111,7 @@ it('the only replica reports that it has lost its log and checkpoint, although t
   t.cluster.disk(1).deleteAtRest('/kafka/recovery-point-offset-checkpoint')
   await t.run(t.cluster.start(1))
   await t.pass(10_000)
-  expect(await problemsOf(t)).toMatchObject([
+  expect(await t.problems()).toMatchObject([
     { problem: 'data loss' },
     { details: expect.stringContaining('has restarted at offset 0') as string },
   ])
@@ -135,7 +132,7 @@ it('the only replica loses just its unuploaded records with its directory, and s
   await t.run(t.admin.cluster.acceptDataLoss(1, loss!.id))
   const later = await t.write(1)
   await t.allRemote()
-  expect([await t.read(), await problemsOf(t)]).toEqual([[...uploaded, ...later], []])
+  expect([await t.read(), await t.problems()]).toEqual([[...uploaded, ...later], []])
 })
 
 it('a share consumer reports a missing remote segment', async () => {
@@ -146,4 +143,14 @@ it('a share consumer reports a missing remote segment', async () => {
   await t.run(t.admin.configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } }))
   const running = t.kafka.shareConsumer({ groupId: 'g', topics: [AT.topic] }).run(() => {})
   await expect(t.run(running)).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+})
+
+it('names the metadata partition if an upload fails because of it', async () => {
+  const t = await TieredCluster.start()
+  await t.pass(2000)
+  const set = { 'max.message.bytes': '1' }
+  await t.run(t.admin.configs.change({ type: 'topic', name: '__remote_log_metadata' }, { set }))
+  await t.write(3)
+  const details = expect.stringMatching(/a write to __remote_log_metadata-\d on broker \d failed/) as string
+  expect(await t.problems()).toMatchObject([{ subject: 'history-0', details }])
 })
