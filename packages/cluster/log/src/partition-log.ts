@@ -63,6 +63,8 @@ export class PartitionLog {
   hasOtherReplica: () => boolean = () => false
   /** null if tiered storage is disabled or has not started yet. */
   remote: RemoteLog | null = null
+  /** Set by tiered storage on a log of `__remote_log_metadata` that describes segments of an unknown partition. */
+  straySegmentsProblem: string | null = null
   readonly #log: LogCore
   readonly #truncator: LogTruncator
   readonly #writer: LogWriter

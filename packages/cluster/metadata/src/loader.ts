@@ -1,9 +1,11 @@
-import type { Logger } from '@ottla/base'
+import type { Logger, Uuid } from '@ottla/base'
 import { type MetadataRecord, metadataVersions } from '@ottla/protocol'
 import { MetadataDelta } from './image/delta.ts'
 import { MetadataImage } from './image/image.ts'
 import type { MetadataProvenance } from './image/provenance.ts'
 import type { LoadManifest, MetadataPublisher } from './publisher.ts'
+
+const MAX_REMOVED_TOPIC_IDS = 100_000
 
 /** A committed batch of the metadata log. */
 export interface MetadataBatch {
@@ -35,6 +37,7 @@ export interface MetadataSnapshot {
 export class MetadataLoader {
   readonly #logger: Logger
   readonly #publishers: MetadataPublisher[] = []
+  readonly #removedTopicIds = new Set<Uuid>()
   #image: MetadataImage = MetadataImage.EMPTY
   #delta: MetadataDelta | null = null
   /** The records of an open transaction. null if no transaction is open. */
@@ -52,6 +55,11 @@ export class MetadataLoader {
   /** The last published image. */
   get image(): MetadataImage {
     return this.#image
+  }
+
+  /** A live view of the latest topics whose RemoveTopicRecord this loader has replayed. Snapshots contribute none. */
+  get removedTopicIds(): ReadonlySet<Uuid> {
+    return this.#removedTopicIds
   }
 
   /** The error that stopped the loader, or null. */
@@ -161,6 +169,10 @@ export class MetadataLoader {
       delta.replay(entry)
     } catch (error) {
       throw new Error(`cannot apply ${entry.type} at offset ${offset}: ${(error as Error).message}`, { cause: error })
+    }
+    if (entry.type === 'RemoveTopicRecord') {
+      const ids = this.#removedTopicIds.add(entry.record.topicId)
+      if (ids.size > MAX_REMOVED_TOPIC_IDS) ids.delete(ids.values().next().value!)
     }
   }
 

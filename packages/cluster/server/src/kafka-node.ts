@@ -266,7 +266,7 @@ async function open(context: NodeContext): Promise<NodeComponents> {
     broker.broker.completeDelayedRequests()
     await drained
   })
-  const tiering = tieringOnDemand(context, broker.broker)
+  const tiering = tieringOnDemand(context, broker.broker, metadata.loader.removedTopicIds)
   for (const component of [tiering, mirrorsOnDemand(context, broker.broker)]) {
     metadata.loader.addPublisher(component)
     closers.add(component.name, () => {

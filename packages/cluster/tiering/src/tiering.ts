@@ -2,7 +2,7 @@
  * A broker's tiered storage, like Kafka's RemoteLogManager. Its tasks run every `remote.log.manager.task.interval.ms`.
  */
 
-import type { Logger, ObjectStore, Timer } from '@ottla/base'
+import type { Logger, ObjectStore, Timer, Uuid } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
 import type { BrokerPeers, Partition } from '@ottla/broker'
 import { dynamicNumber, type TieringBroker, type TieringContext, type TieringSettings } from './context.ts'
@@ -18,7 +18,9 @@ import { DeletedTopics } from './write/deleted-topics.ts'
 import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
 import { JobQueue } from './write/job-queue.ts'
 import { repairSegment } from './write/repair.ts'
+import { restoreSegmentMetadata } from './write/restore-metadata.ts'
 import { retainedStart } from './write/retention.ts'
+import { StraySegments } from './write/stray-segments.ts'
 import { segmentsToUpload, Uploads } from './write/uploads.ts'
 
 const CONCURRENT_RETENTION = 4
@@ -30,6 +32,8 @@ export interface TieringOptions {
   /** `Tiering.close` closes the store and the peers. */
   readonly store: ObjectStore
   readonly peers: BrokerPeers
+  /** See `MetadataLoader.removedTopicIds`. */
+  readonly removedTopicIds: ReadonlySet<Uuid>
 }
 
 export class Tiering {
@@ -38,14 +42,17 @@ export class Tiering {
   readonly #admissionControl: AdmissionControl
   readonly #quota: StoreQuota
   readonly #deletedTopics: DeletedTopics
+  readonly #strays: StraySegments
   readonly #uploads = new WeakMap<Partition, Uploads>()
   /** Separate queues, so that a hanging object store does not block retention. */
-  readonly #jobs: Readonly<Record<'retention' | 'verification' | 'upload' | 'deletion', JobQueue>>
+  readonly #jobs: Readonly<
+    Record<'retention' | 'verification' | 'upload' | 'marking' | 'deletion' | 'reconciliation', JobQueue>
+  >
   /** The replicas of this broker that are tiered, or have been. */
   #partitions: Partition[] = []
   #timer: Timer
 
-  constructor({ broker, logger, settings, store, peers }: TieringOptions) {
+  constructor({ broker, logger, settings, store, peers, removedTopicIds }: TieringOptions) {
     this.#context = {
       broker,
       logger,
@@ -57,7 +64,8 @@ export class Tiering {
     this.#cache = new DownloadCache(broker, settings.cacheBytes)
     this.#admissionControl = new AdmissionControl(broker.clock, settings.cacheBytes)
     this.#quota = new StoreQuota(broker, 'copy', settings.uploadBytesPerSecond)
-    this.#deletedTopics = new DeletedTopics(this.#context)
+    this.#deletedTopics = new DeletedTopics(this.#context, removedTopicIds)
+    this.#strays = new StraySegments(this.#context)
     const jobs = (failure: string, concurrency: () => number): JobQueue =>
       new JobQueue(broker.clock, logger, failure, concurrency)
     this.#jobs = {
@@ -66,9 +74,11 @@ export class Tiering {
         'a remote segment cannot be verified. Any local copy stays on the disk',
         () => CONCURRENT_RETENTION,
       ),
+      reconciliation: jobs('remote segments cannot be reconciled with their metadata', () => CONCURRENT_RETENTION),
       upload: jobs('segments cannot be uploaded to the object store. They stay on the disk until they are', () =>
         dynamicNumber(broker, 'remote.log.manager.copier.thread.pool.size'),
       ),
+      marking: jobs('the segments of a deleted topic cannot be marked; trying again', () => CONCURRENT_RETENTION),
       deletion: jobs('segments cannot be deleted in the object store; trying again', () =>
         dynamicNumber(broker, 'remote.log.manager.expiration.thread.pool.size'),
       ),
@@ -89,6 +99,13 @@ export class Tiering {
       return true
     })
     if (this.#partitions.length > 0) this.#jobs.upload.add(REMOTE_LOG_METADATA_TOPIC, () => topic.create())
+    for (const segments of topic.segments.all()) {
+      if (this.#deletedTopics.toMark(segments).length === 0) continue
+      const { topic: name, topicId, index } = segments.partition
+      this.#jobs.marking.add(`${name}-${topicId}-${index}`, () =>
+        topic.write(this.#deletedTopics.toMark(segments), SegmentState.DELETE_STARTED),
+      )
+    }
   }
 
   /** For a test that has advanced the clock. Resolves when all work that is due has been tried. */
@@ -124,11 +141,15 @@ export class Tiering {
   #runTasks(): void {
     const context = this.#context
     const { broker, topic } = context
-    const { retention, upload, deletion } = this.#jobs
+    const { retention, upload, deletion, reconciliation } = this.#jobs
     this.update()
     for (const partition of this.#partitions.filter((one) => topic.isLoaded(one) && one.log!.state !== 'corrupt')) {
       const key = `${partition.topic}-${partition.index}`
       if (partition.log!.isTiered) retention.add(key, () => this.#applyRetention(partition))
+      const remote = remoteLogOf(partition)
+      if (remote.isGapCheckDue) {
+        reconciliation.add(key, () => remote.checkGaps(() => restoreSegmentMetadata(context, partition)))
+      }
       if (!partition.isLeader) continue
       if (partition.log!.isTiered) upload.add(key, () => this.#uploadNext(partition))
       deletion.add(key, () =>
@@ -141,10 +162,11 @@ export class Tiering {
       // Tiering was switched off before this broker started, and the segments are still there.
       if (partition?.log != null && segments.all.length > 0)
         partition.log.remote ??= new RemoteReplicaLog(context, this.#cache, this.#admissionControl, partition)
-      if (!this.#deletedTopics.isDue(segments)) continue
-      const choose = (): typeof segments.all => (this.#deletedTopics.isDue(segments) ? segments.all : [])
-      deletion.add(`${name}-${topicId}-${index}`, () => deleteSegments(context, choose))
+      const choose = (): typeof segments.all => this.#deletedTopics.toDelete(segments)
+      if (choose().length > 0) deletion.add(`${name}-${topicId}-${index}`, () => deleteSegments(context, choose))
     }
+    const strays = [...topic.segments.all()].filter((segments) => this.#deletedTopics.isStray(segments))
+    reconciliation.add('stray segments', () => this.#strays.report(strays.map(({ partition }) => partition)))
   }
 
   async #applyRetention(partition: Partition): Promise<void> {

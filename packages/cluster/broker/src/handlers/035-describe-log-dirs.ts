@@ -137,10 +137,14 @@ function describePartition(log: PartitionLog, losses: readonly DataLoss[], versi
   })
 }
 
-function problemTags({ damage, remote }: PartitionLog, losses: readonly DataLoss[]): UnknownTag[] | null {
+function problemTags(
+  { damage, remote, straySegmentsProblem }: PartitionLog,
+  losses: readonly DataLoss[],
+): UnknownTag[] | null {
   const tags: UnknownTag[] = []
   if (damage !== null) tags.push({ tag: DAMAGE_TAG, data: Buffer.from(damage) })
-  if (remote?.problem != null) tags.push({ tag: TIERING_PROBLEM_TAG, data: Buffer.from(remote.problem) })
+  const tieringProblem = remote?.problem ?? straySegmentsProblem
+  if (tieringProblem !== null) tags.push({ tag: TIERING_PROBLEM_TAG, data: Buffer.from(tieringProblem) })
   if (losses.length > 0) tags.push(encodeDataLosses(losses))
   return tags.length === 0 ? null : tags
 }

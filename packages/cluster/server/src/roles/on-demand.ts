@@ -1,4 +1,5 @@
 /** Optional broker components, whose code is loaded when the metadata first requires them. */
+import type { Uuid } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { ConfigResourceType, type MetadataImage, type MetadataPublisher } from '@ottla/metadata'
 import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
@@ -24,7 +25,11 @@ export function mirrorsOnDemand(context: NodeContext, broker: Broker): OnDemand<
   return new OnDemand('mirrors', broker, isNeeded, start)
 }
 
-export function tieringOnDemand(context: NodeContext, broker: Broker): OnDemand<Tiering> {
+export function tieringOnDemand(
+  context: NodeContext,
+  broker: Broker,
+  removedTopicIds: ReadonlySet<Uuid>,
+): OnDemand<Tiering> {
   const { remoteStorage } = context
   let checkedConfigs: MetadataImage['configs'] | null = null
   const isNeeded = (image: MetadataImage): boolean => {
@@ -33,7 +38,7 @@ export function tieringOnDemand(context: NodeContext, broker: Broker): OnDemand<
     return hasRemoteSegments(image)
   }
   const start = async (): Promise<Tiering> =>
-    await (tiering ?? (await import('./tiering.ts'))).startTiering(context, broker, remoteStorage!)
+    await (tiering ?? (await import('./tiering.ts'))).startTiering(context, broker, remoteStorage!, removedTopicIds)
   return new OnDemand('tiered storage', broker, isNeeded, start)
 }
 

@@ -34,6 +34,31 @@ export function* remoteSpans(log: PartitionLog, segments: PartitionSegments, off
 }
 
 /**
+ * The last leader may have deleted segments before this replica got its log start. Only the record of a deletion moves
+ * the start. Any other missing segment stays an error for readers.
+ */
+export function startAfterDeletions(log: PartitionLog, segments: PartitionSegments): number {
+  const { logStartOffset, localStartOffset } = log
+  const firstRemote = spanFrom(log, segments, logStartOffset)?.from ?? Infinity
+  return Math.max(logStartOffset, Math.min(segments.deletedUpTo, firstRemote, localStartOffset))
+}
+
+/** The offsets [from, to) are below the local log start, but in no known segment. */
+export type Gap = Omit<Span, 'segment'>
+
+/** In ascending order. */
+export function remoteGaps(log: PartitionLog, segments: PartitionSegments): Gap[] {
+  const gaps: Gap[] = []
+  let from = startAfterDeletions(log, segments)
+  for (const span of remoteSpans(log, segments, from)) {
+    if (span.from > from) gaps.push({ from, to: span.from })
+    from = span.to
+  }
+  if (from < log.localStartOffset) gaps.push({ from, to: log.localStartOffset })
+  return gaps
+}
+
+/**
  * The first offset from `offset` on that is not in the store. A segment with only some records of this replica does not
  * count here, because Apache Kafka does not read it.
  */
@@ -59,7 +84,7 @@ export function* uploadedSegments(
 }
 
 /** The first offset at which the segment and the log differ, or one of them ends. */
-function commonEnd(log: PartitionLog, { epochs, nextOffset }: RemoteSegment): number {
+export function commonEnd(log: PartitionLog, { epochs, nextOffset }: RemoteSegment): number {
   for (const [at, { epoch, startOffset }] of epochs.entries()) {
     const from = Math.max(startOffset, log.firstOffsetWithEpoch)
     const to = epochs[at + 1]?.startOffset ?? nextOffset

@@ -20,6 +20,7 @@ import { type PartitionId, type RemoteSegment, RemoteSegments, SegmentState } fr
 /** Covers both writing a record and reading it back. */
 const WRITE_TIMEOUT_MS = 60_000
 const MAX_WAIT_MS = 1000
+const MAX_BATCH_RECORDS = 100
 
 export type MetadataTopicBroker = Pick<Broker, 'clock' | 'controller' | 'id' | 'metadata' | 'replicas'>
 
@@ -97,13 +98,13 @@ export class MetadataTopic {
 
   /** True if this broker has read the records of the partition to their end, at least once. */
   isLoaded(partition: PartitionId): boolean {
-    return this.#reader?.isLoaded(this.#partitionOf(partition)) === true
+    return this.#reader?.isLoaded(this.partitionOf(partition)) === true
   }
 
   /** True if this broker leads the metadata partition that describes `partition`. */
   isLeaderFor(partition: PartitionId): boolean {
     const { metadata, id } = this.#broker
-    return metadata.image.topics.topic(METADATA_TOPIC)?.partitions.get(this.#partitionOf(partition))?.leader === id
+    return metadata.image.topics.topic(METADATA_TOPIC)?.partitions.get(this.partitionOf(partition))?.leader === id
   }
 
   /**
@@ -111,15 +112,29 @@ export class MetadataTopic {
    * rejection, the records may still have been written.
    */
   async write(segments: readonly RemoteSegment[], state: number): Promise<void> {
+    for (let start = 0; start < segments.length; start += MAX_BATCH_RECORDS) {
+      await this.#writeBatch(segments.slice(start, start + MAX_BATCH_RECORDS), state)
+    }
+  }
+
+  async #writeBatch(segments: readonly RemoteSegment[], state: number): Promise<void> {
     const { id, clock, metadata, replicas } = this.#broker
     const { partition } = segments[0]!
     const builder = new BatchBuilder()
     for (const segment of segments) builder.append(clock.now(), null, recordOf(segment, state, id, clock.now()))
     const writer = { id, clock, metadata, replicas, peers: this.#peers, logger: this.#logger }
-    await writeToTopic(writer, METADATA_TOPIC, this.#partitionOf(partition), builder.build())
+    await writeToTopic(writer, METADATA_TOPIC, this.partitionOf(partition), builder.build())
     const replayed = this.segments.of(partition)
     const stateIfAbsent = state === SegmentState.COPY_STARTED ? -1 : SegmentState.DELETE_FINISHED
     await this.until(() => segments.every((segment) => (replayed.get(segment.id)?.state ?? stateIfAbsent) >= state))
+  }
+
+  /** Resolves once the records of a loaded partition that were committed before this call are replayed. May reject. */
+  async catchUp(partition: PartitionId): Promise<void> {
+    const reader = this.#reader!
+    const index = this.partitionOf(partition)
+    const endOffset = await reader.lastStableOffset(index)
+    await this.until(() => reader.position(index) >= endOffset)
   }
 
   /** Resolves when the replayed state satisfies `test`. Rejects after a minute. */
@@ -142,14 +157,15 @@ export class MetadataTopic {
     this.#wake()
   }
 
-  #wake(): void {
-    for (const check of this.#waiters) check()
-  }
-
-  #partitionOf(partition: PartitionId): number {
+  /** The index of the metadata partition that describes `partition`. */
+  partitionOf(partition: PartitionId): number {
     return metadataPartitionOf(
       partition,
       this.#broker.metadata.image.topics.topic(METADATA_TOPIC)?.partitions.size ?? 1,
     )
+  }
+
+  #wake(): void {
+    for (const check of this.#waiters) check()
   }
 }

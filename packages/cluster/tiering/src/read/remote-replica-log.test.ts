@@ -27,7 +27,7 @@ async function setUp(append: (log: PartitionLog) => void = () => {}) {
     fetchPurgatory: { wake: () => {} },
     shares: { wake: () => {} },
   }
-  const topic = { segments, isLoaded: (): boolean => true }
+  const topic = { segments, isLoaded: (): boolean => true, catchUp: async (): Promise<void> => {} }
   const remote = new RemoteReplicaLog(
     { ...fixture, broker, topic, logger: silentLogger },
     new DownloadCache(broker, settings.cacheBytes),
@@ -125,4 +125,21 @@ it('reports a lost object as corruption, so that clients do not retry forever', 
   await clock.drive(applyLocalRetention(log))
   bucket.objects.clear()
   await expect(read(0)).rejects.toMatchObject({ errorCode: ErrorCode.CORRUPT_MESSAGE })
+})
+
+it('reports no gap while the segment metadata is loading or lagging', async () => {
+  const { clock, log, topic, remote, segments } = await setUp()
+  await clock.drive(applyLocalRetention(log))
+  const late = segments.all[1]!
+  late.state = SegmentState.COPY_STARTED
+  topic.isLoaded = () => false
+  expect(remote.isGapCheckDue).toBe(false)
+  topic.isLoaded = () => true
+  expect(remote.isGapCheckDue).toBe(true)
+  topic.catchUp = async () => {
+    expect(remote.problem).toBeNull()
+    late.state = SegmentState.COPY_FINISHED
+  }
+  await remote.checkGaps(() => Promise.reject(new Error('nothing needs to be restored')))
+  expect(remote.problem).toBeNull()
 })

@@ -12,9 +12,9 @@ import {
   type RemoteRecords,
   type RemoteStart,
 } from '@ottla/log'
-import { batchMagic, batchSizeInBytes, ErrorCode, isTransactional } from '@ottla/protocol'
+import { batchMagic, batchSizeInBytes, describeLostOffsets, ErrorCode, isTransactional } from '@ottla/protocol'
 import type { TieringBroker, TieringContext } from '../context.ts'
-import { remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/lineage.ts'
+import { type Gap, remoteGaps, remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/lineage.ts'
 import { type PartitionSegments, type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 import { isLostObject } from '../store/segment-store.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
@@ -30,7 +30,7 @@ const LOG_INTERVAL_MS = 60_000
 interface RemoteLogContext extends ReaderContext {
   readonly broker: Pick<TieringBroker, 'clock' | 'fetchPurgatory' | 'shares'>
   readonly logger: Logger
-  readonly topic: Pick<TieringContext['topic'], 'isLoaded' | 'segments'>
+  readonly topic: Pick<TieringContext['topic'], 'catchUp' | 'isLoaded' | 'segments'>
 }
 
 export class RemoteReplicaLog implements RemoteLog {
@@ -45,6 +45,10 @@ export class RemoteReplicaLog implements RemoteLog {
   readonly #segments: PartitionSegments
   #nextLogAtMs = 0
   #recheckAtMs = 0
+  /** The gaps that remained after catching up with the metadata topic. */
+  #gaps: readonly Gap[] = []
+  /** True if the store has no segments for `#gaps` either. */
+  #areGapsLost = false
   /** The last fetch that found an object missing or damaged, until that offset is read or deleted. */
   #lost: { readonly offset: number; readonly maxBytes: number; readonly message: string } | null = null
 
@@ -65,6 +69,7 @@ export class RemoteReplicaLog implements RemoteLog {
 
   get problem(): string | null {
     if (!this.#log.isTiered || this.#log.state === 'corrupt') return null
+    if (this.#gaps.length > 0) return this.#describeGaps()
     if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset)
       return `offset ${this.#lost.offset} cannot be read from the object store: ${this.#lost.message}`
     if (this.uploadProblem !== null && this.#partition.isLeader)
@@ -72,6 +77,35 @@ export class RemoteReplicaLog implements RemoteLog {
     if (this.#hasLostHistory())
       return 'the log was lost and has restarted at offset 0. Its earlier segments are still in the object store until retention passes their offsets, but cannot be served'
     return this.verifier.problem
+  }
+
+  /** True if `checkGaps` has anything to examine or to withdraw. */
+  get isGapCheckDue(): boolean {
+    return this.#gaps.length > 0 || this.#findGaps().length > 0
+  }
+
+  /** Reports the leader's gaps, and calls `restore` to fill them. Rejects if any may remain. */
+  async checkGaps(restore: () => Promise<void>): Promise<void> {
+    if (this.#findGaps().length > 0) await this.#context.topic.catchUp(this.#partition)
+    this.#gaps = this.#findGaps()
+    if (this.#gaps.length > 0) await restore()
+    this.#gaps = this.#findGaps()
+    this.#areGapsLost = this.#gaps.length > 0
+    if (this.#areGapsLost) throw new Error(this.#describeGaps())
+  }
+
+  /** A follower's log start and epochs may be stale. */
+  #findGaps(): Gap[] {
+    return this.#partition.isLeader && this.#isLoaded ? remoteGaps(this.#log, this.#segments) : []
+  }
+
+  #describeGaps(): string {
+    const { topic, index } = this.#partition
+    const url = this.#context.store.urlOf(this.#partition)
+    const remedy = this.#areGapsLost
+      ? `Restore the objects in ${url}, or give up these and all earlier records with: ottla topic trim ${topic} -p ${index} --before ${this.#gaps.at(-1)!.to}`
+      : `The broker is trying to restore the metadata from ${url}`
+    return `no remote segment is known for ${describeLostOffsets(this.#gaps)}. ${remedy}`
   }
 
   #hasLostHistory(): boolean {
@@ -127,7 +161,7 @@ export class RemoteReplicaLog implements RemoteLog {
     } catch (error) {
       admission.onServed(true)
       const { errorCode, message } = this.#reportFailure(error)
-      if (errorCode === ErrorCode.CORRUPT_MESSAGE) {
+      if (isLostObject(error)) {
         this.#lost = { offset: request.offset, message, maxBytes: request.maxBytes }
         this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
       }
@@ -241,7 +275,9 @@ export class RemoteReplicaLog implements RemoteLog {
       next = span.to
     }
     if (next >= this.#log.localStartOffset) return
-    throw new RemoteLogError(ErrorCode.KAFKA_STORAGE_ERROR, `no remote segment is known for offset ${next}`)
+    const isLost = this.#areGapsLost && this.#gaps.some(({ from, to }) => from <= next && next < to)
+    const errorCode = isLost ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.KAFKA_STORAGE_ERROR
+    throw new RemoteLogError(errorCode, `no remote segment is known for offset ${next}`)
   }
 
   #reader(segment: RemoteSegment): SegmentReader {

@@ -4,9 +4,9 @@
  *
  * Ottla puts a CRC-32C before each index. The plug-in reads only the ranges in the manifest, so it never sees them.
  */
-import { type ByteRange, crc32c, readUnsignedVarint } from '@ottla/base'
+import { type ByteRange, crc32c, readUnsignedVarint, type Uuid } from '@ottla/base'
 import { segmentFileName } from '@ottla/log'
-import type { RemoteSegment } from '../metadata/remote-segments.ts'
+import { type PartitionId, type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 
 export const INDEX_NAMES = ['offset', 'timestamp', 'producerSnapshot', 'leaderEpoch', 'transaction'] as const
 export type IndexName = (typeof INDEX_NAMES)[number]
@@ -15,6 +15,7 @@ export type Manifest = Readonly<Record<IndexName, ByteRange | null>>
 
 /** An index or a snapshot is read into memory as a whole. */
 const MAX_INDEX_BYTES = 128 * 1024 * 1024
+const MAX_INT32 = 2 ** 31 - 1
 export const CHECKSUM_BYTES = 4
 const TAG = { PREFIX: 1, KEY: 2 }
 
@@ -23,12 +24,22 @@ export class BadObjectError extends Error {
   override name = 'BadObjectError'
 }
 
+/** The common start of a partition's keys, after the key prefix. */
+export function folderOf({ topic, topicId, index }: PartitionId): string {
+  return `${topic}-${topicId}/${index}/`
+}
+
+/** The segment id in the key of a manifest. null for any other key. */
+export function manifestIdOf(key: string): Uuid | null {
+  return /\/\d{20}-([\w-]{22})\.rsm-manifest$/.exec(key)?.[1] ?? null
+}
+
 /** The key of the segment's objects, without their suffixes. */
 export function keyOf(segment: RemoteSegment, keyPrefix: string): string {
-  const { topic, topicId, index } = segment.partition
+  const { topicId, index } = segment.partition
   const name = segmentFileName(segment.startOffset, `-${segment.id}`)
   const custom = customStrings(segment.customMetadata)
-  const key = custom.get(TAG.KEY) ?? `${topic}-${topicId}/${index}/${name}`
+  const key = custom.get(TAG.KEY) ?? folderOf(segment.partition) + name
   // Otherwise a forged record could name the objects of another segment.
   if (!key.endsWith(`-${topicId}/${index}/${name}`)) throw new BadObjectError(`${key} is not the key of ${name}`)
   return (custom.get(TAG.PREFIX) ?? keyPrefix) + key
@@ -123,10 +134,15 @@ interface ManifestJson {
   readonly encryption?: unknown
   readonly chunkIndex?: { readonly originalFileSize?: unknown }
   readonly segmentIndexes?: Partial<Record<IndexName, { readonly position: number; readonly size: number } | null>>
+  readonly remoteLogSegmentMetadata?: Partial<
+    Record<
+      'startOffset' | 'endOffset' | 'segmentLeaderEpochs' | 'maxTimestampMs' | 'brokerId' | 'eventTimestampMs',
+      unknown
+    >
+  >
 }
 
-/** Throws BadObjectError. */
-export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
+function parseJson(bytes: Buffer): ManifestJson {
   let json: ManifestJson | null
   try {
     json = JSON.parse(bytes.toString('utf8')) as ManifestJson | null
@@ -134,6 +150,43 @@ export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
     throw new BadObjectError('the manifest is not JSON')
   }
   if (json?.version !== '1') throw new BadObjectError('the manifest does not have version 1')
+  return json
+}
+
+/** Reads the copy of a segment's metadata in its manifest. Throws BadObjectError. */
+export function segmentOfManifest(bytes: Buffer, partition: PartitionId, id: Uuid): RemoteSegment {
+  const { remoteLogSegmentMetadata: metadata, chunkIndex, segmentIndexes } = parseJson(bytes)
+  const integer = (value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): number => {
+    if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value
+    throw new BadObjectError('the manifest has invalid segment metadata')
+  }
+  const startOffset = integer(metadata?.startOffset, 0)
+  const nextOffset = integer(metadata?.endOffset, startOffset) + 1
+  // Integer keys are enumerated in ascending order.
+  const epochs = Object.entries(metadata?.segmentLeaderEpochs ?? {}).map(([epoch, offset]) => ({
+    epoch: integer(Number(epoch), 0, MAX_INT32),
+    startOffset: integer(offset, 0, nextOffset),
+  }))
+  if (epochs.length === 0) throw new BadObjectError('the manifest has no leader epochs')
+  return {
+    partition,
+    id,
+    startOffset,
+    nextOffset,
+    size: integer(chunkIndex?.originalFileSize, 0, MAX_INT32),
+    maxTimestamp: integer(metadata?.maxTimestampMs, -1),
+    epochs,
+    hasAborts: segmentIndexes?.transaction != null,
+    brokerId: integer(metadata?.brokerId, 0, MAX_INT32),
+    startedMs: integer(metadata?.eventTimestampMs, 0),
+    customMetadata: null,
+    state: SegmentState.COPY_STARTED,
+  }
+}
+
+/** Throws BadObjectError. */
+export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
+  const json = parseJson(bytes)
   if (json.compression !== false || json.encryption != null) {
     throw new BadObjectError("Aiven's plug-in has compressed or encrypted the segment. Only Apache Kafka can read it")
   }

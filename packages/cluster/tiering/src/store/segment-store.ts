@@ -1,11 +1,12 @@
 /** Puts, gets and deletes the objects of segments. Calls reject with ObjectStoreError or BadObjectError. */
-import { type ByteRange, type ObjectStore, ObjectStoreError } from '@ottla/base'
+import { type ByteRange, type ObjectStore, ObjectStoreError, type Uuid } from '@ottla/base'
 import { formatEpochCheckpoint, type SegmentFiles } from '@ottla/log'
 import type { TieringSettings } from '../context.ts'
-import type { RemoteSegment } from '../metadata/remote-segments.ts'
+import type { PartitionId, RemoteSegment } from '../metadata/remote-segments.ts'
 import {
   BadObjectError,
   CHECKSUM_BYTES,
+  folderOf,
   formatIndexes,
   formatManifest,
   hasChecksums,
@@ -13,7 +14,9 @@ import {
   type IndexName,
   keyOf,
   type Manifest,
+  manifestIdOf,
   parseManifest,
+  segmentOfManifest,
   verifyIndex,
 } from './layout.ts'
 import { findInvalidBatch } from './verify-batches.ts'
@@ -39,6 +42,29 @@ export class SegmentStore {
   /** Includes the key prefix. */
   get url(): string {
     return `${this.#store.url}/${this.#settings.keyPrefix}`
+  }
+
+  urlOf(partition: PartitionId): string {
+    return this.url + folderOf(partition)
+  }
+
+  async hasObjects(partition: PartitionId): Promise<boolean> {
+    for await (const _ of this.#store.list(this.#settings.keyPrefix + folderOf(partition))) return true
+    return false
+  }
+
+  /** The segments that the partition's manifests describe. Skips invalid manifests. */
+  async *discover(partition: PartitionId, isWanted: (id: Uuid) => boolean): AsyncGenerator<RemoteSegment> {
+    for await (const { key } of this.#store.list(this.#settings.keyPrefix + folderOf(partition))) {
+      const id = manifestIdOf(key)
+      if (id === null || !isWanted(id)) continue
+      try {
+        const segment = segmentOfManifest(await this.#store.get(key), partition, id)
+        if (key === `${this.#keyOf(segment)}.rsm-manifest`) yield segment
+      } catch (error) {
+        if (!isLostObject(error)) throw error
+      }
+    }
   }
 
   /** The manifest is the last object, so a segment with a manifest is complete. */

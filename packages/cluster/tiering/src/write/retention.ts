@@ -1,6 +1,6 @@
 /** `retention.ms` and `retention.bytes` of a tiered log. They only move the log start, so they need no store. */
 import type { PartitionLog } from '@ottla/log'
-import { remoteSpans, spanFrom } from '../metadata/lineage.ts'
+import { remoteSpans, startAfterDeletions } from '../metadata/lineage.ts'
 import type { PartitionSegments } from '../metadata/remote-segments.ts'
 
 interface SegmentSummary {
@@ -24,16 +24,6 @@ export async function retainedStart(log: PartitionLog, segments: PartitionSegmen
     start = summary.nextOffset
   }
   return start
-}
-
-/**
- * The last leader may have deleted segments before this replica got its log start. Only the record of a deletion moves
- * the start. Any other missing segment stays an error for readers.
- */
-function startAfterDeletions(log: PartitionLog, segments: PartitionSegments): number {
-  const { logStartOffset, localStartOffset } = log
-  const firstRemote = spanFrom(log, segments, logStartOffset)?.from ?? Infinity
-  return Math.max(logStartOffset, Math.min(segments.deletedUpTo, firstRemote, localStartOffset))
 }
 
 /** Each offset counts once: not again for its local copy, for overlapping segments, or for failed uploads. */

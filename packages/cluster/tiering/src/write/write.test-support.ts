@@ -17,9 +17,10 @@ export interface ClusterState {
 export function leaderContext(fixture: TieredPartition): { context: TieringContext; cluster: ClusterState } {
   const remote = { copyDisabled: false, copyLagMs: 0, copyLagBytes: -1 }
   const cluster: ClusterState = { topicExists: true, isLoaded: true, leadsMetadata: false, configs: new Map(), remote }
+  const lookUp = (): object | undefined => (cluster.topicExists ? {} : undefined)
   const image = {
     configs: { of: () => cluster.configs },
-    topics: { topicById: () => (cluster.topicExists ? {} : undefined) },
+    topics: { topicById: lookUp, partition: lookUp },
   }
   const metadata = {
     image,
