@@ -12,23 +12,48 @@ async function tieringProblems(t: TieredCluster): Promise<string[]> {
   return problems.map(({ subject, details }) => `${subject} ${details}`)
 }
 
+/** Runs `change`, and then restarts the cluster with its earlier metadata. */
+async function forgetChanges(t: TieredCluster, change: () => Promise<void>): Promise<void> {
+  for (const id of NODES) await t.cluster.stop(id)
+  const disk = t.cluster.disk(CONTROLLER)
+  const stale = disk.clone()
+  await t.cluster.startAll()
+  await change()
+  for (const id of NODES) await t.cluster.stop(id)
+  for (const id of NODES) await t.run(t.cluster.disk(id).removeDir(METADATA_DIR))
+  await t.run(disk.makeDir(METADATA_DIR))
+  for (const path of stale.paths()) await t.run(replaceWhole(disk, path, stale.peek(path)!))
+  await t.cluster.startAll()
+}
+
+it('says how to get the remote records back if the controller has forgotten that a topic is tiered', async () => {
+  const t = await TieredCluster.start()
+  await t.pass(2000)
+  await t.run(t.admin.topics.delete(AT.topic))
+  await t.create([1], { 'remote.storage.enable': 'false' })
+  const written = await t.write(2)
+  await forgetChanges(t, async () => {
+    await t.set({ 'remote.storage.enable': 'true' })
+    await t.allRemote()
+  })
+  await t.pass(5000)
+  expect(await tieringProblems(t)).toEqual([expect.stringContaining('remote.storage.enable=true')])
+  await t.set({ 'remote.storage.enable': 'true' })
+  await t.pass(5000)
+  expect(await t.read()).toEqual(written)
+  expect(await tieringProblems(t)).toEqual([])
+})
+
 describe('a topic that the cluster metadata lacks', () => {
   it('keeps its segments, and is reported, if the controller has forgotten it', async () => {
     const t = await TieredCluster.start()
     await t.pass(2000)
     await t.run(t.admin.topics.delete(AT.topic))
-    for (const id of NODES) await t.cluster.stop(id)
-    const disk = t.cluster.disk(CONTROLLER)
-    const stale = disk.clone()
-    await t.cluster.startAll()
-    await t.create([1])
-    await t.write(2)
-    await t.allRemote()
-    for (const id of NODES) await t.cluster.stop(id)
-    for (const id of NODES) await t.run(t.cluster.disk(id).removeDir(METADATA_DIR))
-    await t.run(disk.makeDir(METADATA_DIR))
-    for (const path of stale.paths()) await t.run(replaceWhole(disk, path, stale.peek(path)!))
-    await t.cluster.startAll()
+    await forgetChanges(t, async () => {
+      await t.create([1])
+      await t.write(2)
+      await t.allRemote()
+    })
     await t.pass(150_000)
     expect(t.bucket.objects.size).toBe(6)
     expect(await tieringProblems(t)).toEqual([expect.stringContaining('segments of history-0')])
