@@ -11,11 +11,22 @@ import { decodeVersionedFile, encodeVersionedFile, isNoSpace } from '@ottla/log'
 const FILE_NAME = 'ottla-metadata-checkpoint'
 const VERSION = 1
 
-/** 0 if the checkpoint is missing or damaged. Throws DiskError and UnsupportedFormatError. */
-export async function readCommittedOffset(disk: Disk, metadataLogDir: string): Promise<number> {
+interface CommittedOffsets {
+  readonly offset: number
+  /** All voters have acknowledged the records below this offset. */
+  readonly fullyReplicatedOffset: number
+}
+
+/** Zeros if the checkpoint is missing or damaged. Throws DiskError and UnsupportedFormatError. */
+export async function readCommitCheckpoint(disk: Disk, metadataLogDir: string): Promise<CommittedOffsets> {
   const path = `${metadataLogDir}/${FILE_NAME}`
   const bytes = await readWhole(disk, path)
-  return bytes === null ? 0 : (decodeVersionedFile<{ offset: number }>(path, bytes, VERSION)?.offset ?? 0)
+  const stored = bytes === null ? null : decodeVersionedFile<Partial<CommittedOffsets>>(path, bytes, VERSION)
+  return { offset: stored?.offset ?? 0, fullyReplicatedOffset: stored?.fullyReplicatedOffset ?? 0 }
+}
+
+export async function readCommittedOffset(disk: Disk, metadataLogDir: string): Promise<number> {
+  return (await readCommitCheckpoint(disk, metadataLogDir)).offset
 }
 
 /** Records evidence from elsewhere, before the log is opened. Throws DiskError and UnsupportedFormatError. */
@@ -36,12 +47,14 @@ export class CommitCheckpoint {
   readonly #pump: Pump
   #file: DiskFile | null = null
   #offset: number
+  #fullyReplicatedOffset: number
   #isClosed = false
 
-  constructor(disk: Disk, metadataLogDir: string, offset: number, onFailure: (error: Error) => void) {
+  constructor(disk: Disk, metadataLogDir: string, stored: CommittedOffsets, onFailure: (error: Error) => void) {
     this.#disk = disk
     this.#dir = metadataLogDir
-    this.#offset = offset
+    this.#offset = stored.offset
+    this.#fullyReplicatedOffset = stored.fullyReplicatedOffset
     this.#pump = new Pump(async () => {
       await this.#write().catch((error: Error) => {
         if (!isNoSpace(error)) onFailure(error)
@@ -50,8 +63,13 @@ export class CommitCheckpoint {
     })
   }
 
+  get fullyReplicatedOffset(): number {
+    return this.#fullyReplicatedOffset
+  }
+
   /** Writes in the background, so that no commit waits for it. */
-  advanceTo(offset: number): void {
+  advanceTo(offset: number, fullyReplicatedOffset: number): void {
+    this.#fullyReplicatedOffset = Math.max(this.#fullyReplicatedOffset, Math.min(fullyReplicatedOffset, offset))
     if (offset <= this.#offset || this.#isClosed) return
     this.#offset = offset
     this.#pump.pump()
@@ -66,7 +84,8 @@ export class CommitCheckpoint {
   async #write(): Promise<void> {
     const isNew = this.#file === null
     this.#file ??= await this.#disk.open(`${this.#dir}/${FILE_NAME}`, 'create')
-    await this.#file.write([encodeVersionedFile(VERSION, { offset: this.#offset })], 0)
+    const offsets: CommittedOffsets = { offset: this.#offset, fullyReplicatedOffset: this.#fullyReplicatedOffset }
+    await this.#file.write([encodeVersionedFile(VERSION, offsets)], 0)
     await this.#file.sync()
     if (isNew) await this.#disk.syncDir(this.#dir)
   }

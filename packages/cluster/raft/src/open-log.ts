@@ -1,7 +1,7 @@
 /** Loads quorum-state, the snapshots, the log and the voter history, and performs crash recovery. */
 import { CONFIG_OPTION, METADATA_TOPIC_ID, parentOf } from '@ottla/base'
 import { CorruptLogError, DEFAULT_LOG_CONFIG, PartitionLog } from '@ottla/log'
-import { raiseCommittedOffset, readCommittedOffset } from './commit-checkpoint.ts'
+import { raiseCommittedOffset, readCommitCheckpoint } from './commit-checkpoint.ts'
 import { newControlState } from './control-batches.ts'
 import { DamagedMetadataError, LOST_VOTE_ADVICE } from './errors.ts'
 import { scanVoters } from './log-batches.ts'
@@ -22,6 +22,7 @@ export interface RecoveredLog {
   readonly voters: VoterHistory
   /** From the commit checkpoint. */
   readonly committedOffset: number
+  readonly fullyReplicatedOffset: number
   /** The size of the batches after the newest snapshot. */
   readonly bytesSinceSnapshot: number
 }
@@ -60,7 +61,7 @@ async function openRecords(
   dir: string,
 ): Promise<Omit<RecoveredLog, 'quorumState' | 'isCatchingUp'>> {
   const { disk, clock } = options.world
-  const committedOffset = await readCommittedOffset(disk, options.metadataLogDir)
+  const { offset: committedOffset, fullyReplicatedOffset } = await readCommitCheckpoint(disk, options.metadataLogDir)
   const store = await SnapshotStore.open(disk, clock, dir)
   const { kraftVersion, voters } = store.latest === null ? newControlState() : (await store.read(store.latest)).control
   const end = store.latest?.offset ?? 0
@@ -75,6 +76,7 @@ async function openRecords(
       store,
       voters: history,
       committedOffset,
+      fullyReplicatedOffset,
       bytesSinceSnapshot: await scanVoters(log, end, history, dir),
     }
   } catch (error) {

@@ -72,7 +72,7 @@ export class StoredLog {
     this.#checkpoint = new CommitCheckpoint(
       options.world.disk,
       options.metadataLogDir,
-      recovered.committedOffset,
+      { offset: recovered.committedOffset, fullyReplicatedOffset: recovered.fullyReplicatedOffset },
       (error) => this.#fail(error),
     )
     this.#unsubscribe = this.#log.onFlushed(() => this.#onFlushed())
@@ -88,6 +88,11 @@ export class StoredLog {
 
   get dir(): string {
     return this.#log.dir
+  }
+
+  /** All voters have acknowledged the records below this offset. */
+  get fullyReplicatedOffset(): number {
+    return this.#checkpoint.fullyReplicatedOffset
   }
 
   /** The persistent election state. null before the first election. */
@@ -197,10 +202,10 @@ export class StoredLog {
    * The quorum has committed all records below `offset`. A follower may hear this before it has flushed its copy, so
    * the high watermark stops at `flushedOffset`. Call this again after the flush.
    */
-  commitTo(offset: number): void {
+  commitTo(offset: number, fullyReplicatedOffset = 0): void {
     const previous = this.highWatermark
     this.assumeCommitted(offset)
-    this.#checkpoint.advanceTo(this.highWatermark)
+    this.#checkpoint.advanceTo(this.highWatermark, fullyReplicatedOffset)
     if (this.highWatermark > previous) void this.#log.failIfUnlinked()
   }
 

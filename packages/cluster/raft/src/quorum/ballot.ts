@@ -2,6 +2,7 @@
 export class Ballot {
   /** The vote of each voter, or null if it has not responded yet. */
   readonly votes: Map<number, boolean | null> = new Map()
+  readonly #distrusted = new Set<number>()
 
   /** The node must be one of the voters. It votes for itself. */
   constructor(voterIds: readonly number[], ownId: number) {
@@ -11,6 +12,11 @@ export class Ballot {
   /** Ignores responses from nodes that are not voters. */
   record(voterId: number, granted: boolean): void {
     if (this.votes.has(voterId)) this.votes.set(voterId, granted)
+  }
+
+  /** The vote of a node that has lost records counts only in a unanimous ballot, where no other log can be ahead. */
+  distrust(voterId: number): void {
+    this.#distrusted.add(voterId)
   }
 
   /** Voters that have not responded yet. */
@@ -23,7 +29,7 @@ export class Ballot {
   }
 
   get isWon(): boolean {
-    return this.granting.length >= this.#majority
+    return this.isUnanimous || this.granting.filter((id) => !this.#distrusted.has(id)).length >= this.#majority
   }
 
   get isUnanimous(): boolean {

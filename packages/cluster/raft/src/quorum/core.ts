@@ -38,6 +38,11 @@ export class Core {
   committed: number
   /** See `StoredQuorum.committedOffset`. */
   readonly committedBeforeStart: number
+  /**
+   * Every voter has acknowledged the committed records below this offset. A voter with a shorter log was restored from
+   * a copy, and may have forgotten later acknowledgements too.
+   */
+  fullyReplicatedOffset: number
   /** True if an early election has failed and there was no contact with a leader since then. */
   earlyElectionFailed = false
   /**
@@ -76,6 +81,7 @@ export class Core {
     this.role = { name: 'Unattached', leaderId: -1, electionAtMs: Infinity }
     this.committed = this.log.latestSnapshot?.offset ?? 0
     this.committedBeforeStart = stored.committedOffset ?? 0
+    this.fullyReplicatedOffset = stored.fullyReplicatedOffset ?? 0
     this.#reportedCommit = this.committed
     this.#storedElection = stored.election
   }
@@ -186,7 +192,7 @@ export class Core {
     const work = [...this.#maybeEndTerm(), ...this.#maybeStoreElection(), ...this.#logWork, ...this.#messages]
     if (this.committed > this.#reportedCommit) {
       this.#reportedCommit = this.committed
-      work.push({ type: 'commit', offset: this.committed })
+      work.push({ type: 'commit', offset: this.committed, fullyReplicatedOffset: this.fullyReplicatedOffset })
     }
     work.push(...this.#maybeReportLeader(), ...this.#maybeBeginTerm(), ...this.#notifications)
     this.#logWork = []

@@ -6,6 +6,7 @@ import { handleReportedLeader, learnLeader, type ResponseOutcome, voterRequestEr
 import type { ReplicaKey } from './interface.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyPartition } from './messages.ts'
+import { decodeOffsetTag, encodeOffsetTag, LOG_END_OFFSET_TAG } from './offset-tags.ts'
 import { beginQuorumEpochResponse, endQuorumEpochResponse, failedResponse, voteResponse } from './responses.ts'
 import type { Prospective } from './roles.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomeUnattached, matchesLocalVoterKey } from './transitions.ts'
@@ -15,8 +16,11 @@ import { isSameVoter } from './voter-set.ts'
 const RIVAL_ELECTION_GRACE_MS = 200
 
 export function onVote(core: Core, { id, version, listenerName, body }: RequestOf<'Vote'>): void {
-  const respond = (errorCode: number, granted = false): void =>
-    core.respond(id, voteResponse(core.knownLeader(listenerName), version, errorCode, granted))
+  const respond = (errorCode: number, granted = false): void => {
+    const response = voteResponse(core.knownLeader(listenerName), version, errorCode, granted)
+    if (granted) response.body.unknownTags = [encodeOffsetTag(LOG_END_OFFSET_TAG, core.log.endOffset)]
+    core.respond(id, response)
+  }
   const partition = onlyPartition(body.topics)
   if (partition === null) return core.respond(id, failedResponse('Vote', ErrorCode.INVALID_REQUEST))
   const { replicaId, replicaEpoch, replicaDirectoryId, lastOffset, lastOffsetEpoch, preVote } = partition
@@ -70,6 +74,13 @@ export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'
   const { role } = core
   if (handled !== 'open' || (role.name !== 'Prospective' && role.name !== 'Candidate')) return handled
   role.ballot.record(from, partition.voteGranted)
+  if ((decodeOffsetTag(body.unknownTags, LOG_END_OFFSET_TAG) ?? Infinity) < core.fullyReplicatedOffset) {
+    role.ballot.distrust(from)
+    core.logMessage(
+      'error',
+      `node ${from} lacks metadata that it has acknowledged, as if restored from a snapshot, so its vote cannot complete a majority. Start all controllers. If the others are lost, see "A lost majority" in the runbook`,
+    )
+  }
   if (role.ballot.isWon) {
     if (role.name === 'Candidate') becomeLeader(core)
     else if (role.ballot.isUnanimous || core.nowMs >= core.startupGraceUntilMs) becomeCandidate(core)

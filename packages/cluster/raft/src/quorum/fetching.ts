@@ -17,6 +17,7 @@ import { readFetchedBatches } from './fetched-batches.ts'
 import type { DelayedFetch, Leadership } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyFetchPartition } from './messages.ts'
+import { decodeOffsetTag, encodeOffsetTag, FULLY_REPLICATED_OFFSET_TAG } from './offset-tags.ts'
 import { failedResponse, fetchResponse } from './responses.ts'
 import type { Follower } from './roles.ts'
 import { checkQuorumTimeoutMs, completeVoterChange } from './transitions.ts'
@@ -69,6 +70,7 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   leader.replica(core.self).endOffset = core.log.flushedOffset
   if (!leader.advance()) return
   core.committed = Math.max(core.committed, leader.highWatermark)
+  advanceFullyReplicated(core, Math.min(...Array.from(leader.voters.values(), ({ endOffset }) => endOffset)))
   for (const delayedFetch of leader.delayedFetches.splice(0)) respondToFetch(core, leader, delayedFetch)
   const pending = leader.change
   if (pending !== null && pending.offset !== null && pending.offset < leader.highWatermark) {
@@ -79,6 +81,10 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   if (votersOffset !== null && votersOffset < leader.highWatermark && !isVoter(voters, core.self)) {
     leader.resignReason = 'it is no longer a voter'
   }
+}
+
+function advanceFullyReplicated(core: Core, offset: number): void {
+  core.fullyReplicatedOffset = Math.max(core.fullyReplicatedOffset, Math.min(offset, core.committed))
 }
 
 /** Completes the delayed fetches that have new records or have expired. Returns the time of the next expiration. */
@@ -99,6 +105,9 @@ function respondToFetch(core: Core, leader: Leadership, fetch: DelayedFetch): vo
     highWatermark: leader.highWatermark,
     logStartOffset: core.log.startOffset,
     records: EMPTY_BYTES,
+  }
+  if (isVoter(core.log.voters, fetch.replica)) {
+    data.unknownTags = [encodeOffsetTag(FULLY_REPLICATED_OFFSET_TAG, core.fullyReplicatedOffset)]
   }
   if (position.type === 'diverging') {
     const { epoch, offset: endOffset } = position.end
@@ -144,6 +153,7 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Response
     return 'failed'
   } else if (partition.highWatermark >= 0) {
     updateFollowerHighWatermark(core, partition.highWatermark)
+    advanceFullyReplicated(core, decodeOffsetTag(partition.unknownTags, FULLY_REPLICATED_OFFSET_TAG) ?? 0)
   }
   recordLeaderContact(core, role)
   return 'done'

@@ -77,6 +77,8 @@ export interface StoredQuorum {
   readonly isCatchingUp?: boolean
   /** From the commit checkpoint. A leader that lacks any of these records is refused. */
   readonly committedOffset?: number
+  /** See `Core.fullyReplicatedOffset`. */
+  readonly fullyReplicatedOffset?: number
   /** null if there is no `quorum-state` yet. */
   readonly election: ElectionState | null
   readonly startOffset: number
@@ -265,7 +267,7 @@ export type QuorumWork =
   /** Open a new connection to the leader's port, and report the result as `leaderProbed`. */
   | { readonly type: 'probeLeader'; readonly leader: Peer }
   /** All records below `offset` are committed. The offset never decreases. */
-  | { readonly type: 'commit'; readonly offset: number }
+  | { readonly type: 'commit'; readonly offset: number; readonly fullyReplicatedOffset: number }
   /** The leader that this node knows, or -1. Returned when the leader or the epoch changes. */
   | { readonly type: 'leader'; readonly leaderId: number; readonly epoch: number }
   /**

@@ -354,7 +354,7 @@ export class KRaftQuorum implements Quorum {
         return null
       case 'commit':
         this.#committedOffset = work.offset
-        log.commitTo(work.offset)
+        log.commitTo(work.offset, work.fullyReplicatedOffset)
         this.#warnOnDirectoryMismatch()
         return null
       case 'leader':
@@ -592,5 +592,6 @@ function storedQuorum(log: StoredLog): StoredQuorum {
     control,
     isCatchingUp: log.wasCatchingUp,
     committedOffset: log.committedBeforeStart,
+    fullyReplicatedOffset: log.fullyReplicatedOffset,
   }
 }

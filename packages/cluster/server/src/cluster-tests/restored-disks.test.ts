@@ -70,6 +70,33 @@ it('a controller keeps its committed metadata if a restored node and a stale one
   await expect(clock.drive(cluster.start(1))).rejects.toThrow('ottla storage recover-quorum')
 })
 
+it('a stale node that has seen a later state of a restored one waits for the intact node', async () => {
+  const cluster = await format([1, 2, 3])
+  const { clock } = cluster
+  const write = () => clock.drive(cluster.client().producer().send('orders', { value: 'order' }))
+  await cluster.startAll()
+  await clock.drive(
+    cluster
+      .client()
+      .admin()
+      .topics.create({ name: 'orders', assignments: [[2, 3, 1]] }),
+  )
+  const [stale, restored] = [1, 2, 3].filter((id) => id !== cluster.activeController) as [number, number]
+  const intact = cluster.activeController!
+  const restore = takeSnapshot(cluster, restored, '/kafka')
+  await clock.runFor(3000)
+  cluster.kill(stale)
+  await clock.runFor(15_000)
+  await write()
+  for (const id of [intact, restored]) cluster.kill(id)
+  await restore()
+  const starting = [cluster.start(stale), cluster.start(restored)]
+  await clock.runFor(45_000)
+  await clock.drive(Promise.all([...starting, cluster.start(intact)]))
+  await cluster.until(() => cluster.isInSync('orders'))
+  expect(await write()).toMatchObject({ offset: 1 })
+})
+
 it('an intact node prevails over two restored ones, even if it starts a few seconds after them', async () => {
   const cluster = await format([1, 2, 3])
   const { clock } = cluster
