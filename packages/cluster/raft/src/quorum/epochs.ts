@@ -80,7 +80,8 @@ export function handleReportedLeader(core: Core, reported: ReportedLeader): Resp
     learnLeader(core, leaderEpoch, leaderId, endpoints)
     return core.role === role ? 'failed' : 'done'
   }
-  if (leaderId >= 0 && core.leaderId < 0) {
+  // A node that has lost its log remembers the leader's id, but not its address.
+  if (leaderId >= 0 && (core.leaderId < 0 || core.role.name === 'Unattached')) {
     const { role } = core
     learnLeader(core, leaderEpoch, leaderId, endpoints)
     if (core.role !== role && errorCode !== ErrorCode.NONE) return 'done'

@@ -298,3 +298,13 @@ it.for(['start', 'end'])('a sole controller refuses to start if the %s of its me
   t.cluster.disk(9).corrupt(path, (bytes) => (part === 'start' ? bytes.fill(0, 0, 512) : bytes.fill(0, 512)))
   await expect(t.restart(9)).rejects.toThrow('is damaged')
 })
+
+it('a broker replicates its damaged metadata log again while the controller stays in the same epoch', async () => {
+  const t = await start([1])
+  await t.cluster.stop(1)
+  t.cluster.disk(1).corrupt(SEGMENT.replace('orders', '__cluster_metadata'), (bytes) => bytes.fill(0, 0, 512))
+  let isReady = false
+  void t.cluster.start(1).then(() => (isReady = true))
+  await t.cluster.until(() => isReady)
+  expect(await t.readAll()).toEqual([...OFFSETS, 5])
+})
