@@ -149,7 +149,7 @@ export class Operator {
     node.start()
   }
 
-  /** The runbook's procedure for a sole controller that has lost records which the brokers have replicated. */
+  /** Gives a sole controller a broker's metadata. Unlike `recover-quorum --from`, this keeps leaders and configs. */
   async #copyMetadata(controller: ClusterNode): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.kill()))
     const logDir = controller.logDirs[0]!

@@ -6,7 +6,7 @@ import { withOutput } from './client/print.ts'
 import type { StartOptions } from './commands/start.ts'
 import type { StorageFormatOptions } from './commands/storage-format.ts'
 import type { StorageInfoOptions } from './commands/storage-info.ts'
-import type { StorageRecoverOptions } from './commands/storage-recover.ts'
+import type { AcceptLossOptions, StorageRecoverOptions } from './commands/storage-recover.ts'
 import type { StorageRepairOptions } from './commands/storage-repair.ts'
 import type { ListStraysOptions, RemoveStraysOptions } from './commands/storage-strays.ts'
 import type { DebugLogOptions } from './debug/debug-log.ts'
@@ -203,18 +203,25 @@ function addRecovery(storage: Command): void {
     .command('accept-loss')
     .description('shows the records that this stopped node has lost, and lets it start without them')
     .requiredOption('-c, --config <file>', 'server.properties')
+    .option(
+      '--add-scram <user>',
+      'add a user to rebuilt metadata, as in `storage format`; may be repeated',
+      collect,
+      [],
+    )
+    .option('--partitions <topic=count>', "a topic's partition count in rebuilt metadata; may be repeated", collect, [])
     .option('--dry-run', 'replay the write-ahead log and show the lost offsets, without accepting the loss')
     .option('-y, --yes', 'do not ask for confirmation')
     .action(
-      async (options: StorageRepairOptions) =>
+      async (options: AcceptLossOptions) =>
         await (await import('./commands/storage-recover.ts')).storageAcceptLoss(options),
     )
   const repair = (
     name: string,
     description: string,
     run: 'storageRecoverQuorum' | 'storageResetMetadata' | 'storageRestoreIdentity',
-  ): void => {
-    storage
+  ): Command => {
+    return storage
       .command(name)
       .description(description)
       .requiredOption('-c, --config <file>', 'server.properties')
@@ -228,7 +235,7 @@ function addRecovery(storage: Command): void {
     'recover-quorum',
     'makes this stopped controller the only voter, after a majority has been lost',
     'storageRecoverQuorum',
-  )
+  ).option('--from <dir>', "use another node's metadata: a directory with its meta.properties and __cluster_metadata-0")
   repair(
     'reset-metadata',
     "sets this stopped node's metadata log aside so that it is replicated again",

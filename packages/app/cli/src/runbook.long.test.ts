@@ -98,6 +98,10 @@ async function follow(heading: string): Promise<void> {
     else if (args[0] === 'storage') await output(...args)
     // The cluster needs a moment after the step before.
     else await expect.poll((): Promise<Ran> => run(...args, ...CLIENT), WAIT).toMatchObject({ code: 0 })
+    // The brokers learn of the election a moment after the command returns.
+    if (args[1] === 'elect-unclean') {
+      for (const partition of [0, 1]) await showsProblem(new RegExp(`orders-${partition} +data loss`))
+    }
   }
 }
 

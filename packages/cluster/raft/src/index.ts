@@ -20,8 +20,14 @@ export { failedResponse } from './quorum/responses.ts'
 export { votersRecordOf } from './quorum/voter-set.ts'
 export type { LeaderAndEpoch, Quorum, QuorumDescription, QuorumListener, ReplicaDescription } from './quorum.ts'
 export { type QuorumState, readQuorumState, writeQuorumState } from './quorum-state.ts'
-export { recoverQuorum } from './recover-quorum.ts'
-export { type IntactMetadata, type ReplacementSnapshot, readIntactMetadata, replaceMetadataLog } from './salvage.ts'
+export { importMetadataLog, recoverQuorum } from './recover-quorum.ts'
+export {
+  type IntactMetadata,
+  type MetadataCopy,
+  type ReplacementSnapshot,
+  readIntactMetadata,
+  replaceMetadataLog,
+} from './salvage.ts'
 export { setAside } from './set-aside.ts'
 export { decodeSnapshot, type SnapshotId, snapshotFileName, snapshotIdOf } from './snapshot-file.ts'
 export { StoredLog, type StoredLogListener } from './stored-log.ts'

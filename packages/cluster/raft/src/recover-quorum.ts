@@ -1,9 +1,13 @@
 /** Recovers from the loss of a majority of the controllers. It works offline, on the log of one survivor. */
-import { ZERO_UUID } from '@ottla/base'
+import { type Clock, type Disk, readExisting, replaceWhole, ZERO_UUID } from '@ottla/base'
 import type { MetadataRecord } from '@ottla/protocol'
 import { leaderChangeBatch, metadataBatch } from './control-batches.ts'
+import { nullIfDamaged } from './errors.ts'
+import { METADATA_LOG_DIR } from './metadata-dir.ts'
 import type { Voter } from './quorum/interface.ts'
 import { votersRecordOf } from './quorum/voter-set.ts'
+import { readQuorumState, writeQuorumState } from './quorum-state.ts'
+import { setAside } from './set-aside.ts'
 import type { StoredLog } from './stored-log.ts'
 
 /** Other nodes may have seen epochs that the survivor has missed. The new epoch must be later than all of them. */
@@ -32,4 +36,27 @@ export async function recoverQuorum(
     )
   }
   await log.flush()
+  await log.markCaughtUp()
+}
+
+/**
+ * Replaces the log in `metadataLogDir` with that of another node. It counts as incomplete until `recoverQuorum` has
+ * finished. The old files are set aside. Throws DiskError.
+ */
+export async function importMetadataLog(
+  { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
+  sourceLogDir: string,
+  metadataLogDir: string,
+): Promise<void> {
+  const source = `${sourceLogDir}/${METADATA_LOG_DIR}`
+  const target = `${metadataLogDir}/${METADATA_LOG_DIR}`
+  await disk.makeDir(target)
+  const ownState = await readQuorumState(disk, target).catch(nullIfDamaged)
+  await setAside(disk, clock, target)
+  for (const { name, isDirectory } of await disk.list(source)) {
+    if (!isDirectory) await replaceWhole(disk, `${target}/${name}`, await readExisting(disk, `${source}/${name}`))
+  }
+  // An earlier recovery of this node may have used an epoch that the source has never seen.
+  const sourceEpoch = (await readQuorumState(disk, source))?.leaderEpoch ?? 0
+  if (ownState !== null && ownState.leaderEpoch > sourceEpoch) await writeQuorumState(disk, target, ownState)
 }

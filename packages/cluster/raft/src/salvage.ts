@@ -43,18 +43,39 @@ export interface IntactMetadata {
   readonly quorum: DynamicQuorum | null
 }
 
-/** Changes nothing. Throws DiskError, and DamagedMetadataError if an intact batch has an unknown record. */
-export async function readIntactMetadata(disk: Disk, metadataLogDir: string): Promise<IntactMetadata> {
+/** The metadata before `offset`, from outside the metadata directory. */
+export interface MetadataCopy extends SnapshotId {
+  readonly records: readonly MetadataRecord[]
+}
+
+/**
+ * Starts from `copy` if it covers lost records. Changes nothing. Throws DiskError, and DamagedMetadataError if an
+ * intact batch has an unknown record.
+ */
+export async function readIntactMetadata(
+  disk: Disk,
+  metadataLogDir: string,
+  copy: MetadataCopy | null = null,
+): Promise<IntactMetadata> {
+  const own = await readFrom(disk, metadataLogDir, null)
+  const intactEnd = own.entries.find((entry) => entry.type === 'gap')?.from ?? own.end.offset
+  if (copy === null || copy.offset <= intactEnd) return own
+  const merged = await readFrom(disk, metadataLogDir, copy)
+  return { ...merged, quorum: own.quorum }
+}
+
+async function readFrom(disk: Disk, metadataLogDir: string, copy: MetadataCopy | null): Promise<IntactMetadata> {
   const dir = `${metadataLogDir}/${METADATA_LOG_DIR}`
   const names = (await disk.stat(dir)) === null ? [] : (await disk.list(dir)).map(({ name }) => name).sort()
   const snapshotIds = names.flatMap((name) => snapshotIdOf(name) ?? []).reverse()
   const newest = snapshotIds[0] ?? BOOTSTRAP_SNAPSHOT_ID
   const snapshot = await firstIntactSnapshot(disk, dir, snapshotIds)
   const control = snapshot?.control ?? newControlState()
-  const entries: (MetadataRecord | MetadataGap)[] = [...(snapshot?.records ?? [])]
+  const base = copy ?? snapshot
+  const entries: (MetadataRecord | MetadataGap)[] = [...(base?.records ?? [])]
   const committedOffset = await readCommittedOffset(disk, metadataLogDir)
-  let offset = snapshot?.offset ?? 0
-  let { epoch } = newest
+  let offset = base?.offset ?? 0
+  let epoch = Math.max(newest.epoch, base?.epoch ?? 0)
   const skipTo = (to: number): void => {
     if (to <= offset) return
     entries.push({ type: 'gap', from: offset, to })
@@ -71,8 +92,8 @@ export async function readIntactMetadata(disk: Disk, metadataLogDir: string): Pr
     epoch = Math.max(epoch, batchLeaderEpoch(buffer, position))
   })
   skipTo(Math.max(committedOffset, newest.offset))
-  // Without the checkpoint, nothing proves that the log ended here.
-  if (committedOffset === 0) skipTo(offset + 1)
+  // Without the checkpoint, nothing proves that the log ended here. Neither does a copy, which lags behind.
+  if (committedOffset === 0 || offset === copy?.offset) skipTo(offset + 1)
   const { kraftVersion, voters } = control
   return { entries, committedOffset, end: { offset, epoch }, quorum: voters === null ? null : { kraftVersion, voters } }
 }

@@ -34,7 +34,14 @@ export { securityWarnings } from './security/security-warnings.ts'
 export type { KnownUser, NodeUsers } from './security/users.ts'
 export { isNewCluster } from './storage/first-controller.ts'
 export { describeMismatch, findIdentityMismatch, restoreIdentity } from './storage/identity.ts'
-export { type RebuiltTopic, rebuildMetadata, skipAheadRecords } from './storage/rebuild-metadata.ts'
+export { readMetadataCopy } from './storage/metadata-copies.ts'
+export { type ConfigOverride, protectRecords, topicConfigRecord } from './storage/protect-records.ts'
+export {
+  type RebuildOptions,
+  type RebuiltTopic,
+  rebuildMetadata,
+  skipAheadRecords,
+} from './storage/rebuild-metadata.ts'
 export {
   controllerEndpoints,
   DEFAULT_RELEASE,

@@ -8,7 +8,7 @@ export interface Disk {
   /**
    * `read`: the file must exist. `write`: it must exist; opened for reading and writing. `create`: opened for reading
    * and writing; a missing file is created, an existing one keeps its content. `replace`: opened for reading and
-   * writing, and emptied.
+   * writing, and emptied. `replace-private`: likewise, but only the owner can access a new file.
    */
   open(path: string, mode: OpenMode): Promise<DiskFile>
   /** Entries of a directory, sorted by name (code units). Throws DiskError ENOENT if the directory is missing. */
@@ -47,7 +47,7 @@ export interface Disk {
   whileStarting?<T>(start: () => Promise<T>): Promise<T>
 }
 
-export type OpenMode = 'read' | 'write' | 'create' | 'replace'
+export type OpenMode = 'read' | 'write' | 'create' | 'replace' | 'replace-private'
 
 export interface DiskFile {
   readonly path: string
@@ -118,9 +118,14 @@ export async function readExisting(disk: Disk, path: string): Promise<Buffer> {
  * Replaces a file. After a crash the file has the old or the new content, never a mixture. It writes a temporary file
  * in the same directory, syncs it, renames it, and syncs the directory.
  */
-export async function replaceWhole(disk: Disk, path: string, content: Uint8Array): Promise<void> {
+export async function replaceWhole(
+  disk: Disk,
+  path: string,
+  content: Uint8Array,
+  mode: 'replace' | 'replace-private' = 'replace',
+): Promise<void> {
   const temporary = `${path}.tmp`
-  const file = await disk.open(temporary, 'replace')
+  const file = await disk.open(temporary, mode)
   try {
     if (content.length > 0) await file.write([content], 0)
     await file.sync()

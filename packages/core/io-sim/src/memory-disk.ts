@@ -25,8 +25,8 @@ export class MemoryDisk implements Disk {
   }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    const node = this.#tree.file('open', path, mode === 'create' || mode === 'replace', this.#clock.now())
-    if (mode === 'replace') node.content.truncate(0)
+    const node = this.#tree.file('open', path, mode === 'create' || mode.startsWith('replace'), this.#clock.now())
+    if (mode.startsWith('replace')) node.content.truncate(0)
     return new MemoryFile(path, node, mode !== 'read', this.#clock)
   }
 

@@ -59,9 +59,9 @@ export class MountedDisk implements Disk {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     return await this.change('open', path, 0, () => {
       if (this.openFiles >= this.disk.maxOpenFiles) throw new DiskError('open', path, 'EMFILE')
-      const create = mode === 'create' || mode === 'replace'
+      const create = mode === 'create' || mode.startsWith('replace')
       const node = this.disk.tree.file('open', path, create, this.disk.clock.now())
-      if (mode === 'replace') truncateNode(this.disk, node, 0)
+      if (mode.startsWith('replace')) truncateNode(this.disk, node, 0)
       this.openFiles++
       return new SimFile(this, path, node, mode !== 'read')
     })

@@ -33,9 +33,15 @@ async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void
     note('Every partition has a leader. Nothing was changed.')
     return
   }
+  const running = new Set((await admin.cluster.describe()).brokers.flatMap(({ id, isFenced }) => (isFenced ? [] : id)))
+  const absent = [...new Set(offline.flatMap(({ replicas }) => replicas))].filter((id) => !running.has(id))
   for (const { topic, partition, replicas } of offline) print(`${topic}-${partition}  replicas ${replicas.join(',')}\n`)
-  print(`The first running replica becomes the leader. An empty replica is chosen only as a last resort.
-Records that the new leader lacks are lost, so first start every broker whose disk is intact.\n`)
+  print(`After a crash or a quorum recovery, the running replica with the newest records becomes the leader, otherwise the first one.
+An empty replica is chosen only as a last resort. Records that the new leader lacks are lost.\n`)
+  if (absent.length > 0) {
+    print(`These brokers are not running, and may hold more records: ${absent.sort((a, b) => a - b).join(', ')}.
+First start each one that has any surviving log directory. Format its replaced disks with --ignore-formatted.\n`)
+  }
   if (!(await confirmChange(`${pluralize(offline.length, 'partition')} will get a leader`, options))) return
   await admin.replicas.electLeaders('unclean', offline)
   note('Every partition has a leader.')

@@ -7,13 +7,21 @@ import { hasOtherControllers, NodeClock, NodeDisk, NodeRandom, openStorage } fro
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { ACCEPTANCE_EFFECTS, formatDataLoss } from '../client/data-loss.ts'
 import { note, pluralize, print } from '../client/print.ts'
+import { parseKeyValues } from '../input/key-values.ts'
 import { readConfig } from '../node/config-file.ts'
 import { isMetadataDamaged, planMetadataRebuild, type RecoveredNode } from '../node/metadata-loss.ts'
+import { scramUser } from './scram-users.ts'
 
 const REPLICATE_ADVICE = 'Start Ottla, which replicates it from the other controllers.'
 
 export interface StorageRecoverOptions {
   readonly config: string
+}
+
+export interface AcceptLossOptions extends StorageRecoverOptions, ConfirmOptions {
+  readonly addScram: readonly string[]
+  /** Each is `TOPIC=COUNT`. */
+  readonly partitions: readonly string[]
 }
 
 export async function storageRecover(options: StorageRecoverOptions): Promise<void> {
@@ -42,13 +50,17 @@ export async function storageRecover(options: StorageRecoverOptions): Promise<vo
 }
 
 /** Only the broker knows whether another replica can repair a log, so the salvage is left to its next startup. */
-export async function storageAcceptLoss(options: StorageRecoverOptions & ConfirmOptions): Promise<void> {
+export async function storageAcceptLoss(options: AcceptLossOptions): Promise<void> {
   if (options.dryRun === true)
     note('A dry run also replays the write-ahead log and records its findings, as a startup would.')
   await withRecoveredDirs(options, async (dirs, node) => {
-    if (await isMetadataDamaged(node)) await acceptMetadataLoss(node, options)
+    await acceptMetadataLoss(node, options)
     const all = dirs.flatMap((dir) => dir.losses.all())
-    if (all.length === 0) return note('No partition is known to have lost records.')
+    if (all.length === 0) {
+      return note(
+        'No loss was found in the logs that these directories hold. The running node also reports those of a replaced disk: see `ottla cluster health`.',
+      )
+    }
     for (const loss of all) print(formatDataLoss(loss.partition, loss))
     print(ACCEPTANCE_EFFECTS)
     const count = new Set(all.map(({ partition }) => partition)).size
@@ -64,9 +76,22 @@ export async function storageAcceptLoss(options: StorageRecoverOptions & Confirm
   })
 }
 
-async function acceptMetadataLoss(node: RecoveredNode, options: ConfirmOptions): Promise<void> {
-  if (hasOtherControllers(node.config, hostname())) return note(`The metadata log is damaged. ${REPLICATE_ADVICE}`)
-  const rebuild = await planMetadataRebuild(node)
+async function acceptMetadataLoss(node: RecoveredNode, options: AcceptLossOptions): Promise<void> {
+  const isDamaged = await isMetadataDamaged(node)
+  if (!isDamaged || hasOtherControllers(node.config, hostname())) {
+    if (options.addScram.length > 0 || options.partitions.length > 0) {
+      throw new CliError("--add-scram and --partitions apply only if a sole controller's metadata log is damaged")
+    }
+    if (isDamaged) note(`The metadata log is damaged. ${REPLICATE_ADVICE}`)
+    return
+  }
+  const partitionCounts = new Map<string, number>()
+  for (const [topic, count] of parseKeyValues('--partitions', options.partitions)) {
+    if (!/^[1-9]\d{0,4}$/.test(count)) throw new CliError(`--partitions ${topic}: the count must be from 1 to 99999`)
+    partitionCounts.set(topic, Number(count))
+  }
+  const users = await Promise.all(options.addScram.map(scramUser))
+  const rebuild = await planMetadataRebuild(node, { partitionCounts, users })
   print(rebuild.preview)
   if (!(await confirmChange('the metadata will be rebuilt from what is intact', options))) return
   note(`The metadata is rebuilt. The old files are in ${await rebuild.apply()}.`)

@@ -13,15 +13,22 @@ import {
   StoredLog,
   votersRecordOf,
 } from '@ottla/raft'
-import { controllerEndpoints, type RebuiltTopic, rebuildMetadata } from '@ottla/server'
+import {
+  controllerEndpoints,
+  type RebuildOptions,
+  type RebuiltTopic,
+  readMetadataCopy,
+  rebuildMetadata,
+} from '@ottla/server'
 import { escapeControls, pluralize } from '../client/print.ts'
+import { formatOverrides } from './config-overrides.ts'
 
 const EFFECTS = `
 Every change in the lost records is reverted, including changes to ACLs, users, quotas, features and configs.
 Revoked permissions and old passwords may work again, and deleted topics may return empty.
 This node is taken to be the only broker. Any other broker would rename its partitions to -stray.
-Retention is turned off for all topics, so that a lost config cannot delete records. Set it again afterwards.
-Adopted topics have lost their other configs too, such as compaction, tiered storage and validation.
+A topic or partition that the lost records created is unknown if its directories are lost too, and is not listed below.
+Adopted topics have lost their configs, such as compaction, uploads to tiered storage and validation.
 `
 
 export interface RecoveredNode {
@@ -51,10 +58,11 @@ export interface MetadataRebuild {
 }
 
 /** Only for a cluster's only controller. Throws StorageError if a rebuild would not be safe. */
-export async function planMetadataRebuild(node: RecoveredNode): Promise<MetadataRebuild> {
+export async function planMetadataRebuild(node: RecoveredNode, options: RebuildOptions): Promise<MetadataRebuild> {
   const { config, world, logs, metadataDirectoryId: directoryId } = node
-  const intact = await readIntactMetadata(world.disk, config.metadataLogDir)
-  const rebuilt = await rebuildMetadata(config, world, intact, logs)
+  const copy = await readMetadataCopy(world.disk, config.logDirs)
+  const intact = await readIntactMetadata(world.disk, config.metadataLogDir, copy)
+  const rebuilt = await rebuildMetadata(config, world, intact, logs, options)
   const endpoints = controllerEndpoints(config, hostname())
   const voters = votersRecordOf([{ id: config.nodeId, directoryId, endpoints, kraftVersions: KRAFT_VERSIONS }])
   const quorum = rebuilt.quorum ?? (config.quorumVoters.length > 0 ? null : { kraftVersion: 1, voters })
@@ -65,15 +73,16 @@ export async function planMetadataRebuild(node: RecoveredNode): Promise<Metadata
       ? '  No metadata record is lost. The damaged files are replaced.\n'
       : `  lost:  ${describeLostOffsets(gaps, Infinity)}${tail}\n${EFFECTS}${rebuilt.topics.map(formatTopic).join('')}`
   return {
-    preview: `${METADATA_LOG_DIR}\n${details}`,
+    preview: `${METADATA_LOG_DIR}\n${details}${formatOverrides(rebuilt.topics.flatMap(({ overrides }) => overrides))}`,
     apply: () => replaceMetadataLog(world, config.metadataLogDir, { ...rebuilt, quorum }),
   }
 }
 
-function formatTopic({ name: topic, isAdopted, wasCompacted, partitionCount, overrides }: RebuiltTopic): string {
-  const configs = overrides.map(
-    ({ name, value, previous }) => `${name}=${value}${previous === undefined ? '' : ` (was ${previous})`}`,
-  )
-  const hint = isAdopted && wasCompacted ? '. It has been compacted before: check its cleanup.policy' : ''
-  return `  ${escapeControls(topic)}: ${isAdopted ? 'adopted' : 'kept'} with ${pluralize(partitionCount, 'partition')}, ${configs.join(', ')}${hint}\n`
+function formatTopic(topic: RebuiltTopic): string {
+  const { name, isAdopted, wasCompacted, partitionCount, missingPartitions, inferredConfigs } = topic
+  const configs = [...inferredConfigs].map(([key, value]) => `, ${key}=${value}`).join('')
+  const sentences = [`${isAdopted ? 'adopted' : 'kept'} with ${pluralize(partitionCount, 'partition')}${configs}`]
+  if (missingPartitions.length > 0) sentences.push(`Partitions without a log: ${missingPartitions.join(', ')}`)
+  if (isAdopted && wasCompacted) sentences.push('It has been compacted before: check its cleanup.policy')
+  return `  ${escapeControls(name)}: ${sentences.join('. ')}\n`
 }

@@ -62,6 +62,8 @@ export function bypassesAbsentReplicas(
   const isElected = before.leader !== brokerId && after.leader === brokerId
   if (!isElected || after.leaderRecoveryState !== LEADER_RECOVERING) return false
   const eligible = [...before.isr, ...before.elr]
+  // After a quorum recovery, nothing tells which replicas or disks last had all committed records.
+  if (eligible.length === 0 && before.lastKnownElr.length === 0) return true
   const incumbents = eligible.length > 0 ? eligible : before.lastKnownElr.filter((id) => id !== LEADER_NONE)
   return incumbents.length > 0 && !incumbents.some((id) => id === brokerId || isReachable(id))
 }

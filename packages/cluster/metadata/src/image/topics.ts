@@ -100,7 +100,9 @@ export function awaitsLogComparison(partition: PartitionRegistration): boolean {
   const { leader, isr, elr, lastKnownElr, directories } = partition
   if (leader !== LEADER_NONE) return false
   if (directories.includes(DIRECTORY_UNVERIFIED)) return true
-  return isr.length === 0 && elr.length === 0 && lastKnownElr.some((id) => isReportedOffline(partition, id))
+  if (isr.length > 0 || elr.length > 0) return false
+  // After a quorum recovery, not even the last leader is known.
+  return lastKnownElr.length === 0 || lastKnownElr.some((id) => isReportedOffline(partition, id))
 }
 
 /** True if a replica in `directory` may lead. `registered` are the online directories of its broker (KIP-858). */

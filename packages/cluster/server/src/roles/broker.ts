@@ -24,9 +24,10 @@ import { authorizerSettings, controlResourcesOf } from '../security/authorizer.t
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import { plainUsersOf } from '../security/sasl-settings.ts'
 import { DirectoryGenerations } from '../storage/directory-generations.ts'
+import { startMetadataCopy } from '../storage/metadata-copies.ts'
 import { wasTiered } from '../storage/remote-storage.ts'
 import { reportMissingSoleReplicas, reportRestoredDirs } from '../storage/stale-directories.ts'
-import type { Storage } from '../storage/storage.ts'
+import { hasOtherControllers, type Storage } from '../storage/storage.ts'
 import { guardedFromUnknownFeatures } from '../storage/unknown-features.ts'
 import { describeHang } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
@@ -117,6 +118,7 @@ export class NodeBroker {
     const strays = await logs.renameStrayLogs((stored) => isReplicaOf(topics, config.nodeId, stored))
     await reportMissingSoleReplicas(broker, loader.image, strays)
     await compareDirectories(context, storage, logs, metadata)
+    copyMetadata(context, storage, metadata)
     const missing = missingLogs(topics, config.nodeId, logs)
     // These replicas will be reported as incomplete, while the others stay eligible. Their logs are about to be
     // recreated, so after a crash the next startup could not detect that they were missing.
@@ -227,6 +229,14 @@ async function compareDirectories(
   await reportRestoredDirs(logs, loader.image, generations.restoredDirs)
   const stop = generations.start(clock, () => loader.image.provenance.lastContainedOffset + 1)
   closers.add('directory generations', stop)
+}
+
+function copyMetadata({ options, closers }: NodeContext, storage: Storage, { loader }: NodeMetadata): void {
+  if (hasOtherControllers(options.config, options.hostname)) return
+  for (const dir of storage.logDirs.filter((dir) => dir !== storage.metadataDir)) {
+    const stop = startMetadataCopy(options.world, dir, () => loader.image)
+    closers.add('metadata copy', stop)
+  }
 }
 
 function recoveryReportOf(logs: LogManager): RecoveryReport | null {

@@ -127,6 +127,21 @@ export function plainUsersOf(config: BrokerConfig): string[] {
     .flatMap(({ name }) => Array.from(passwordsOf(config, name).keys(), (user) => `User:${user}`))
 }
 
+/** The listeners that accept only SCRAM, and for whose mechanisms `image` has no credentials. */
+export function listenersWithoutUsers(
+  config: BrokerConfig,
+  { scram }: MetadataImage,
+): { readonly name: string; readonly mechanism: string }[] {
+  const unusable = new Set<string>()
+  for (const [name, code] of SCRAM_CODES) if ((scram.mechanisms.get(code)?.size ?? 0) === 0) unusable.add(name)
+  return config.listeners
+    .filter(({ securityProtocol }) => securityProtocol.startsWith('SASL'))
+    .flatMap(({ name }) => {
+      const mechanisms = config.ofListener(name, 'sasl.enabled.mechanisms') as readonly string[]
+      return mechanisms.every((mechanism) => unusable.has(mechanism)) ? { name, mechanism: mechanisms[0]! } : []
+    })
+}
+
 function passwordsOf(config: BrokerConfig, listener: string): ReadonlyMap<string, string> {
   const users = [...(jaasOf(config, listener, 'PLAIN') ?? [])].filter(([name]) => name.startsWith('user_'))
   if (users.length > 0) return new Map(users.map(([name, password]) => [name.slice('user_'.length), password]))

@@ -83,8 +83,8 @@ export class DirectoryGenerations {
   }
 }
 
-/** The logs of a faulty or full directory report it. A missed generation only weakens the detection. */
-function ignoreDiskError(error: unknown): null {
+/** The logs of a faulty or full directory report it. A missed write is repeated later. */
+export function ignoreDiskError(error: unknown): null {
   if (error instanceof DiskError) return null
   throw error
 }

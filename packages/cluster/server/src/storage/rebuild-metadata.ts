@@ -1,11 +1,26 @@
 /** Rebuilds the metadata of a cluster's only controller from its intact records and its partition directories. */
 import { type Disk, randomUuid, readWhole, type Uuid } from '@ottla/base'
-import { isCompactedSystemTopic } from '@ottla/base/system-topics'
+import {
+  GROUP_TOPIC,
+  isCompactedSystemTopic,
+  REMOTE_LOG_METADATA_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTION_TOPIC,
+} from '@ottla/base/system-topics'
 import { PRODUCER_ID_BLOCK_SIZE } from '@ottla/controller'
-import { type FoundLogs, type LogWorld, parsePartitionMetadata, visitIntactBatches } from '@ottla/log'
+import {
+  type FoundLogs,
+  type LogWorld,
+  offsetOfFileName,
+  parseEpochCheckpoint,
+  parsePartitionMetadata,
+  visitIntactBatches,
+} from '@ottla/log'
 import {
   type BrokerConfig,
   ConfigResourceType,
+  DIRECTORY_INCOMPLETE,
+  DIRECTORY_LOST,
   DIRECTORY_UNASSIGNED,
   EMPTY_PROVENANCE,
   LEADER_NONE,
@@ -16,15 +31,19 @@ import {
 import {
   batchLeaderEpoch,
   createAbortTransactionRecord,
-  createConfigRecord,
   createPartitionRecord,
   createProducerIdsRecord,
   createRemoveTopicRecord,
   createTopicRecord,
   type MetadataRecord,
   metadataRecord,
+  type PartitionRecord,
 } from '@ottla/protocol'
 import { type IntactMetadata, nullIfDamaged, type ReplacementSnapshot, readBootstrapRecords } from '@ottla/raft'
+import { remoteStorageOf } from '../config/remote-storage.ts'
+import { listenersWithoutUsers } from '../security/sasl-settings.ts'
+import { type ConfigOverride, protectRecords, topicConfigRecord } from './protect-records.ts'
+import { isTiered } from './remote-storage.ts'
 import { formatRecords, StorageError } from './storage.ts'
 
 /** Offsets and epochs skip ahead by this much, because the newest ones may have left no trace on disk. */
@@ -37,12 +56,18 @@ export interface RebuiltTopic {
   readonly isAdopted: boolean
   /** True if the cleaner has ever compacted it. Its policy may have changed since. */
   readonly wasCompacted: boolean
-  /** The configs that the rebuild sets, with their last known values. */
-  readonly overrides: readonly {
-    readonly name: string
-    readonly value: string
-    readonly previous: string | undefined
-  }[]
+  /** The partitions that no log directory knows. */
+  readonly missingPartitions: readonly number[]
+  /** The configs that were derived from its name and its files. */
+  readonly inferredConfigs: ReadonlyMap<string, string>
+  readonly overrides: readonly ConfigOverride[]
+}
+
+/** What only the operator can know. */
+export interface RebuildOptions {
+  readonly partitionCounts: ReadonlyMap<string, number>
+  /** SCRAM credentials to add. */
+  readonly users: readonly MetadataRecord[]
 }
 
 export interface RebuiltMetadata extends ReplacementSnapshot {
@@ -56,6 +81,8 @@ interface LocalPartition {
   readonly topicId: Uuid | null
   readonly directoryId: Uuid | null
   readonly leaderEpoch: number
+  /** True if the log begins before its first local segment. */
+  readonly looksTiered: boolean
   readonly wasCompacted: boolean
 }
 
@@ -65,6 +92,7 @@ export async function rebuildMetadata(
   { disk, random }: LogWorld,
   { entries, end, quorum }: IntactMetadata,
   logs: readonly FoundLogs[],
+  { partitionCounts, users }: RebuildOptions,
 ): Promise<RebuiltMetadata> {
   const { nodeId } = config
   if (quorum?.voters.voters.some(({ voterId }) => voterId !== nodeId) === true) {
@@ -78,20 +106,48 @@ export async function rebuildMetadata(
     builder.replay((await readBootstrapRecords(disk, config.metadataLogDir).catch(nullIfDamaged)) ?? formatRecords()!)
   }
   builder.replay(entries)
-  if (!entries.some(({ type }) => type === 'gap'))
+  builder.replay(users)
+  if (!entries.some(({ type }) => type === 'gap')) {
+    if (partitionCounts.size > 0) throw new StorageError('no metadata record is lost, so --partitions does not apply')
     return { end, quorum, records: builder.image.toRecords(), topics: [] }
+  }
   if (!config.isBroker || builder.image.toRecords().some((entry) => namesOtherBroker(entry, nodeId))) {
     throw new StorageError(
-      'metadata records are lost, and other brokers hold partitions whose topics and leaders this node cannot know. Restore the metadata log from a backup or from a broker: see "A damaged metadata log" in the runbook',
+      'metadata records are lost, and other brokers hold partitions whose topics and leaders this node cannot know. Recover the metadata from a broker with `ottla storage recover-quorum --from`: see "A lost majority" in the runbook',
+    )
+  }
+  const [lockedListener] = listenersWithoutUsers(config, builder.image)
+  if (lockedListener !== undefined) {
+    const { name, mechanism } = lockedListener
+    throw new StorageError(
+      `no SCRAM user has survived, so nobody could log in on listener ${name}. Run this command again with --add-scram '${mechanism}=[name=USER,password=PASSWORD]', naming one of super.users if ACLs are enabled`,
     )
   }
   builder.skipProducerIdBlocks(SAFETY_MARGIN)
   const local = (await readLocalPartitions(disk, logs)).filter(({ topicId }) => !builder.wasDeleted(topicId))
   const byTopic = Map.groupBy(local, ({ topic }) => topic)
   const names = [...new Set([...builder.image.topics.names(), ...byTopic.keys()])].sort()
-  const topics = names.map((name) =>
-    rebuildTopic(builder, name, byTopic.get(name) ?? [], { nodeId, unusedId: randomUuid(random) }),
-  )
+  const unknown = [...partitionCounts.keys()].find((name) => !names.includes(name))
+  if (unknown !== undefined) throw new StorageError(`--partitions: nothing is left of a topic named ${unknown}`)
+  const hasNewDir = logs.some(({ dir }) => dir.lacksRecoveryPoints)
+  const topics: RebuiltTopic[] = []
+  const uncertain: string[] = []
+  for (const name of names) {
+    const found = byTopic.get(name) ?? []
+    const isAdopted = adoptTopic(builder, name, found, randomUuid(random))
+    const knownCount = Math.max(-1, ...builder.image.topics.topic(name)!.partitions.keys()) + 1
+    const minCount = Math.max(1, knownCount, ...found.map(({ partition }) => partition + 1))
+    const count =
+      partitionCounts.get(name) ??
+      (minCount === knownCount ? knownCount : inferPartitionCount(config, name, minCount, hasNewDir))
+    if (count === null || count < minCount) uncertain.push(`--partitions ${name}=${minCount}`)
+    else topics.push(rebuildTopic(builder, config, found, { name, isAdopted, partitionCount: count }))
+  }
+  if (uncertain.length > 0) {
+    throw new StorageError(
+      `the highest partitions of some topics may be lost, and a wrong count would send keys to other partitions. Run this command again with the original counts, which are at least: ${uncertain.join(' ')}`,
+    )
+  }
   // The broker registers again, and is then elected for every partition.
   const records = builder.image.toRecords().filter(({ type }) => type !== 'RegisterBrokerRecord')
   return { end: { offset: end.offset + SAFETY_MARGIN, epoch: end.epoch + SAFETY_MARGIN }, quorum, records, topics }
@@ -100,6 +156,7 @@ export async function rebuildMetadata(
 /**
  * The records to append to a metadata log that may lack its newest changes, so that no producer id or leader epoch is
  * issued twice. A leader epoch of `__transaction_state` is also the coordinator epoch that markers must not fall below.
+ * Replicated partitions lose their leaders: see `withoutEligibleReplicas`.
  */
 export function skipAheadRecords({ image, hasOpenTransaction }: MetadataLoader): MetadataRecord[] {
   const records: MetadataRecord[] = []
@@ -109,9 +166,22 @@ export function skipAheadRecords({ image, hasOpenTransaction }: MetadataLoader):
     if (entry.type !== 'PartitionRecord') continue
     const leaderEpoch = entry.record.leaderEpoch + SAFETY_MARGIN
     const partitionEpoch = entry.record.partitionEpoch + SAFETY_MARGIN
-    records.push({ ...entry, record: { ...entry.record, leaderEpoch, partitionEpoch } })
+    records.push({ ...entry, record: { ...withoutEligibleReplicas(entry.record), leaderEpoch, partitionEpoch } })
   }
   return records
+}
+
+/**
+ * A stale ISR would elect a replica that has fallen behind since, and the complete ones would truncate their logs. With
+ * no eligible replica, the partition waits for an unclean election, which compares the logs.
+ */
+function withoutEligibleReplicas(record: PartitionRecord): PartitionRecord {
+  if (record.replicas.length === 1) return record
+  // Such a replica may have been repaired since.
+  const directories = record.directories.map((id) =>
+    id === DIRECTORY_INCOMPLETE || id === DIRECTORY_LOST ? DIRECTORY_UNASSIGNED : id,
+  )
+  return { ...record, directories, leader: LEADER_NONE, isr: [], eligibleLeaderReplicas: null, lastKnownElr: null }
 }
 
 function skipProducerIdsRecord({ producerIds }: MetadataImage, blockCount: number): MetadataRecord {
@@ -197,29 +267,56 @@ async function readLocalPartitions(disk: Disk, logs: readonly FoundLogs[]): Prom
         leaderEpoch = batchLeaderEpoch(buffer, position)
       })
       const wasCompacted = (offsets['cleaner-offset-checkpoint'] ?? 0) > 0
-      local.push({ topic, partition, topicId, directoryId: dir.directoryId, leaderEpoch, wasCompacted })
+      const looksTiered = await startsBeforeSegments(disk, path, offsets['log-start-offset-checkpoint'] ?? 0)
+      local.push({ topic, partition, topicId, directoryId: dir.directoryId, leaderEpoch, looksTiered, wasCompacted })
     }
   }
   return local
 }
 
-function rebuildTopic(
-  builder: ImageBuilder,
-  name: string,
-  local: readonly LocalPartition[],
-  { nodeId, unusedId }: { readonly nodeId: number; readonly unusedId: Uuid },
-): RebuiltTopic {
+async function startsBeforeSegments(disk: Disk, path: string, checkpointStart: number): Promise<boolean> {
+  const epochs = parseEpochCheckpoint((await readWhole(disk, `${path}/leader-epoch-checkpoint`))?.toString() ?? '')
+  if (epochs?.[0] === undefined) return false
+  const [firstLocal = 0] = (await disk.list(path)).flatMap(({ name }) => offsetOfFileName(name, '.log') ?? [])
+  return Math.max(checkpointStart, epochs[0].startOffset) < firstLocal
+}
+
+/** Returns null if the count is uncertain. The directory that a new one replaces may have held further partitions. */
+function inferPartitionCount(config: BrokerConfig, topic: string, minCount: number, hasNewDir: boolean): number | null {
+  const configured = new Map([
+    [GROUP_TOPIC, config.number('offsets.topic.num.partitions')],
+    [TRANSACTION_TOPIC, config.number('transaction.state.log.num.partitions')],
+    [SHARE_STATE_TOPIC, config.number('share.coordinator.state.topic.num.partitions')],
+    [REMOTE_LOG_METADATA_TOPIC, remoteStorageOf(config)?.settings.metadataTopic.partitions],
+  ]).get(topic)
+  if (configured === undefined) return hasNewDir ? null : minCount
+  return hasNewDir || configured === minCount ? configured : null
+}
+
+/** Creates the topic that the directories belong to. Returns false if it is known already. */
+function adoptTopic(builder: ImageBuilder, name: string, local: readonly LocalPartition[], unusedId: Uuid): boolean {
   const knownId = builder.image.topics.topic(name)?.id
   const localIds = local.flatMap(({ topicId }) => topicId ?? [])
   const topicId = localIds.find((id) => id === knownId) ?? localIds[0] ?? knownId ?? unusedId
   const isAdopted = topicId !== knownId
   if (isAdopted) builder.apply(metadataRecord('TopicRecord', 0, createTopicRecord({ name, topicId })))
-  const known = builder.image.topics.topic(name)!.partitions
+  return isAdopted
+}
+
+function rebuildTopic(
+  builder: ImageBuilder,
+  config: BrokerConfig,
+  local: readonly LocalPartition[],
+  { name, isAdopted, partitionCount }: Pick<RebuiltTopic, 'name' | 'isAdopted' | 'partitionCount'>,
+): RebuiltTopic {
+  const { nodeId } = config
+  const { id: topicId, partitions: known } = builder.image.topics.topic(name)!
   const stored = new Map(local.map((found) => [found.partition, found]))
-  const partitionCount = Math.max(0, ...known.keys(), ...stored.keys()) + 1
+  const missingPartitions: number[] = []
   for (let partitionId = 0; partitionId < partitionCount; partitionId++) {
     const registration = known.get(partitionId)
     const found = stored.get(partitionId)
+    if (found === undefined) missingPartitions.push(partitionId)
     const record = createPartitionRecord({
       topicId,
       partitionId,
@@ -233,25 +330,29 @@ function rebuildTopic(
     builder.apply(metadataRecord('PartitionRecord', 1, record))
   }
   const wasCompacted = local.some((found) => found.wasCompacted)
-  return { name, partitionCount, isAdopted, wasCompacted, overrides: protectRecords(builder, name, isAdopted) }
+  const mayBeTiered = remoteStorageOf(config) !== null && local.some(({ looksTiered }) => looksTiered)
+  const inferredConfigs = inferConfigs(builder.image, name, { isAdopted, mayBeTiered })
+  for (const [key, value] of inferredConfigs) builder.apply(topicConfigRecord({ topic: name, name: key, value }))
+  const overrides = protectRecords(builder.image, name)
+  builder.replay(overrides.map(topicConfigRecord))
+  return { name, partitionCount, isAdopted, wasCompacted, missingPartitions, inferredConfigs, overrides }
 }
 
-/**
- * A lost record may have extended the retention of any topic, or the cluster's default. Compaction also deletes
- * records, so it is never enabled on a guess.
- */
-function protectRecords(builder: ImageBuilder, topic: string, isAdopted: boolean): RebuiltTopic['overrides'] {
-  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic }
-  const configs = builder.image.configs.of(resource.resourceType, topic)
-  const values = new Map([
-    ['retention.ms', '-1'],
-    ['retention.bytes', '-1'],
-  ])
-  if (isAdopted && !configs.has('cleanup.policy')) {
-    values.set('cleanup.policy', isCompactedSystemTopic(topic) ? 'compact' : 'delete')
+/** Compaction deletes records and uploads disclose them, so neither is enabled on a guess. */
+function inferConfigs(
+  image: MetadataImage,
+  topic: string,
+  { isAdopted, mayBeTiered }: { readonly isAdopted: boolean; readonly mayBeTiered: boolean },
+): Map<string, string> {
+  const values = new Map<string, string>()
+  let policy = image.configs.of(ConfigResourceType.TOPIC, topic).get('cleanup.policy')
+  if (isAdopted && policy === undefined) {
+    policy = isCompactedSystemTopic(topic) ? 'compact' : 'delete'
+    values.set('cleanup.policy', policy)
   }
-  for (const [name, value] of values) {
-    builder.apply(metadataRecord('ConfigRecord', 0, createConfigRecord({ ...resource, name, value })))
+  const allowsTiering = policy?.includes('compact') !== true && topic !== REMOTE_LOG_METADATA_TOPIC
+  if (mayBeTiered && allowsTiering && !isTiered(image, topic)) {
+    values.set('remote.storage.enable', 'true').set('remote.log.copy.disable', 'true')
   }
-  return [...values].map(([name, value]) => ({ name, value, previous: configs.get(name) }))
+  return values
 }

@@ -30,9 +30,10 @@ export class NodeDisk implements Disk {
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const flags = OPEN_FLAGS[mode]
+    const permissions = mode === 'replace-private' ? 0o600 : 0o666
     const fd = await (this.#direct.shouldRunSync()
-      ? callDirectly(this.#direct, 'open', path, () => fs.openSync(path, flags))
-      : call<number>('open', path, (done) => fs.open(path, flags, done)))
+      ? callDirectly(this.#direct, 'open', path, () => fs.openSync(path, flags, permissions))
+      : call<number>('open', path, (done) => fs.open(path, flags, permissions, done)))
     try {
       // The system has just read these attributes to open the file, so this does not wait for the disk.
       const stats = fs.fstatSync(fd)
@@ -158,6 +159,7 @@ const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   write: O_RDWR,
   create: O_RDWR | O_CREAT,
   replace: O_RDWR | O_CREAT | O_TRUNC,
+  'replace-private': O_RDWR | O_CREAT | O_TRUNC,
 }
 
 const MAX_DIRECT_READ_BYTES = 256 * 1024

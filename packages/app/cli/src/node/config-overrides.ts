@@ -1,0 +1,19 @@
+/** Previews the configs with which a metadata recovery suspends the deletion of records. */
+import type { ConfigOverride } from '@ottla/server'
+import { escapeControls } from '../client/print.ts'
+
+export function formatOverrides(overrides: readonly ConfigOverride[]): string {
+  if (overrides.length === 0) return ''
+  const topics = [...Map.groupBy(overrides, ({ topic }) => topic)].map(([topic, configs]) => {
+    const changes = configs.map(({ name, value }) => `${name}=${value}`)
+    const undo = configs.map(({ name, previous }) =>
+      previous === undefined ? `--reset ${name}` : `${name}=${previous.trim()}`,
+    )
+    const command = escapeControls(`ottla config topic ${topic} ${undo.join(' ')}`)
+    return `  ${escapeControls(topic)}: ${changes.join(', ')}\n    undo: ${command}\n`
+  })
+  return `
+Retention and compaction are suspended, so that a reverted config cannot delete records. Keep this output.
+Each undo command restores the last known values: check them, and run it before the disks fill.
+${topics.join('')}`
+}
