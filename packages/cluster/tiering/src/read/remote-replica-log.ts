@@ -70,7 +70,7 @@ export class RemoteReplicaLog implements RemoteLog {
   get problem(): string | null {
     // Without the config, recovery takes the segments that local retention has removed for lost ones.
     if (!this.#log.isTiered && this.#log.damage !== null && (this.endOffset ?? 0) > this.#log.logStartOffset) {
-      return 'the topic is not tiered, but has remote segments. If its config was lost, set remote.storage.enable=true instead of accepting a loss'
+      return 'the topic is not tiered, but has remote segments. If its config was lost, set remote.storage.enable=true instead of accepting a loss, and local.retention.ms=1 until the records are readable'
     }
     if (!this.#log.isTiered || this.#log.state === 'corrupt') return null
     if (this.#gaps.length > 0) return this.#describeGaps()
