@@ -7,13 +7,13 @@ import { cannotMountVolumes } from './campaign/volume.ts'
 
 const PLANTED_SEED = 790
 
-const obstacle = cannotMountVolumes()
+const reason = cannotMountVolumes()
 let campaign: Campaign
 
 beforeAll(async () => {
-  if (obstacle === null) campaign = await Campaign.create()
+  if (reason === null) campaign = await Campaign.create()
 })
-beforeEach(({ skip }) => skip(obstacle !== null, obstacle ?? ''))
+beforeEach(({ skip }) => skip(reason !== null, reason ?? ''))
 
 // The patterns fail if a change to the plan gives a seed another meaning.
 test.concurrent.for([

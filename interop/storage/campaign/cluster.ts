@@ -7,7 +7,7 @@ import { propertiesText } from '../../harness/targets/properties.ts'
 import type { Build } from './build.ts'
 import { Interposer } from './interposer.ts'
 import { type ClusterPlan, CONTROLLER_ID } from './plan.ts'
-import { JAAS_CONFIG, SASL_MECHANISM, SASL_USER } from './sasl.ts'
+import { ADD_SCRAM_ARGS, JAAS_CONFIG, SASL_MECHANISM } from './sasl.ts'
 import { PROGRESS_TIMEOUT_MS, Violation } from './verdict.ts'
 import { Volume } from './volume.ts'
 
@@ -143,9 +143,7 @@ export async function createNodes(options: ClusterOptions): Promise<ClusterNode[
   const controllers = nodes.filter((node) => node.isController)
   const voters = controllers.map(({ id, controllerAddress }) => `${id}@${controllerAddress}:directory${id}AAAAAAAAAAAA`)
   const { usesSasl } = options.plan
-  const users = usesSasl
-    ? ['--add-scram', `${SASL_MECHANISM}=[name=${SASL_USER.username},password=${SASL_USER.password}]`]
-    : []
+  const users = usesSasl ? ADD_SCRAM_ARGS : []
   const sasl = {
     'security.protocol': 'SASL_PLAINTEXT',
     'sasl.mechanism': SASL_MECHANISM,

@@ -51,8 +51,8 @@ const plant = PLANTED_BUGS.find((name) => name === values.plant)
 if (plant !== values.plant) fail(`--plant must be one of: ${PLANTED_BUGS.join(', ')}.`)
 
 install(['npm', 'file-systems'])
-const obstacle = cannotMountVolumes()
-if (obstacle !== null) fail(`The campaign cannot run: ${obstacle}`)
+const reason = cannotMountVolumes()
+if (reason !== null) fail(`The campaign cannot run: ${reason}`)
 const campaign = await Campaign.create(resolve(values.checkout))
 console.log(`Logs are in ${campaign.outputDir}.`)
 

@@ -1,18 +1,17 @@
 // Restores a cluster as an operator would: with only the runbook, `ottla cluster health` and the nodes' messages.
-import { cpSync, globSync, rmSync, statSync } from 'node:fs'
+import { globSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { sleep } from '../../harness/process.ts'
 import type { Build } from './build.ts'
 import { CLUSTER_ID, type ClusterNode } from './cluster.ts'
 import { METADATA } from './ledger.ts'
+import { ADD_SCRAM_ARGS } from './sasl.ts'
 import { type LossReport, PROGRESS_TIMEOUT_MS, Violation } from './verdict.ts'
 
 const UNHEALTHY_EXIT_CODE = 10
 /** Each health check starts a process, so the cluster first gets time to recover by itself. */
 const HEALTH_INTERVAL_MS = 6000
-const MAX_REMEDIES = 6
-const COPY_METADATA = "copy a broker's metadata log"
-const DELETE_CHECKPOINT = 'delete the metadata checkpoint'
+const MAX_REPETITIONS = 6
 const METADATA_LOSS: LossReport = { partition: METADATA, firstOffset: 0, lastOffset: Infinity }
 
 interface Problem {
@@ -30,12 +29,18 @@ export class Operator {
   readonly #nodes: readonly ClusterNode[]
   readonly #damagedNode: ClusterNode | null
   #deadline = 0
+  /** The commands that resume retention and compaction after a recovery of the metadata. */
+  readonly #undoCommands: string[][] = []
 
   /** Only `damagedNode` may need manual repairs. */
   constructor(build: Build, nodes: readonly ClusterNode[], damagedNode: ClusterNode | null) {
     this.#build = build
     this.#nodes = nodes
     this.#damagedNode = damagedNode
+  }
+
+  get hasRecoveredQuorum(): boolean {
+    return this.remedies.includes('storage recover-quorum')
   }
 
   /** Applies remedies until `probe` succeeds and the cluster is healthy. Resolves to the result of `probe`. */
@@ -53,18 +58,26 @@ export class Operator {
       const [attempt] = await Promise.allSettled([probe()])
       if (attempt.status === 'fulfilled' || Date.now() > nextHealthCheck) {
         problems = await this.#checkHealth()
-        if (attempt.status === 'fulfilled' && problems.length === 0) return attempt.value
+        if (attempt.status === 'fulfilled' && problems.length === 0) {
+          await this.#resumeRetention()
+          return attempt.value
+        }
         await this.#treat(problems)
         nextHealthCheck = Date.now() + HEALTH_INTERVAL_MS
         await sleep(1000)
       }
       if (Date.now() > this.#deadline) {
-        const obstacle: unknown = attempt.status === 'rejected' ? attempt.reason : 'all data is readable'
+        const error: unknown = attempt.status === 'rejected' ? attempt.reason : 'all data is readable'
         const health = problems.map(({ subject, problem }) => `${subject}: ${problem}`).join(', ') || 'healthy'
-        throw obstacle instanceof Violation
-          ? obstacle
-          : new Violation('no way forward', `${String(obstacle)} (${health})`)
+        throw error instanceof Violation ? error : new Violation('no way forward', `${String(error)} (${health})`)
       }
+    }
+  }
+
+  async #resumeRetention(): Promise<void> {
+    for (const args of this.#undoCommands.splice(0)) {
+      const { code, stderr } = await this.#run(args)
+      if (code !== 0) throw new Violation('no way forward', `an undo command failed: ${stderr.trim()}`)
     }
   }
 
@@ -78,7 +91,8 @@ export class Operator {
   async #treat(problems: readonly Problem[]): Promise<void> {
     const losses = problems.filter(({ problem }) => problem === 'data loss')
     if (losses.length > 0) {
-      this.reports.push(...losses.flatMap(parseLoss))
+      // A quorum recovery makes every leader report a possible loss. That is no false alarm, but excuses nothing.
+      if (!this.hasRecoveredQuorum) this.reports.push(...losses.flatMap(parseLoss))
       await this.#remedy(['cluster', 'accept-loss', '--yes'])
       return
     }
@@ -88,8 +102,17 @@ export class Operator {
         throw new Violation('wrong data', `${problem}: ${details}`)
       await this.#remedy([.../`ottla ([^`]+)`/.exec(details)![1]!.split(' '), '--yes'])
     }
-    const node = this.#damagedNode
-    if (node === null) return
+    if (this.hasRecoveredQuorum) {
+      if (!this.#nodes.every((node) => node.isReady)) return
+      for (const node of this.#nodes) await this.#treatNode(node, problems)
+      if (problems.some(({ problem }) => problem === 'no leader'))
+        await this.#remedy(['cluster', 'elect-unclean', '--yes'])
+    } else if (this.#damagedNode !== null) {
+      await this.#treatNode(this.#damagedNode, problems)
+    }
+  }
+
+  async #treatNode(node: ClusterNode, problems: readonly Problem[]): Promise<void> {
     for (const { subject, problem, details } of problems) {
       if (problem === 'not a voter' && subject === `controller ${node.id}`) {
         await this.#remedy([
@@ -105,6 +128,15 @@ export class Operator {
       if (problem === 'directory offline' && deadDir !== undefined && this.#nodes.length > 1) {
         await this.#replaceDisk(node, deadDir)
       }
+    }
+  }
+
+  /** The runbook's procedure for a lost majority, after replacing the metadata disks of all other nodes. */
+  async recoverFrom(survivor: ClusterNode): Promise<void> {
+    await this.#remedy(['storage', 'recover-quorum', '-c', survivor.properties, '--yes'])
+    survivor.start()
+    for (const node of this.#nodes) {
+      if (node !== survivor) await this.#replaceDisk(node, node.logDirs[0]!)
     }
   }
 
@@ -138,8 +170,9 @@ export class Operator {
     try {
       await this.#remedy(help.stdout.includes('--yes') ? [...args, '--yes'] : args)
     } catch (error) {
-      if (node.isBroker || args[1] !== 'accept-loss' || this.remedies.includes(DELETE_CHECKPOINT)) throw error
-      return await this.#copyMetadata(node)
+      if (String(error).includes('recover-quorum --from')) return await this.#recoverFromBroker(node)
+      if (!String(error).includes('--add-scram')) throw error
+      await this.#remedy([...args, ...ADD_SCRAM_ARGS, '--yes'])
     }
     const isSoleController = this.#nodes.filter(({ isController }) => isController).length === 1
     if (isSoleController && (node.isController || hasLostMetadata) && /metadata/.test(message)) {
@@ -149,22 +182,15 @@ export class Operator {
     node.start()
   }
 
-  /** Gives a sole controller a broker's metadata. Unlike `recover-quorum --from`, this keeps leaders and configs. */
-  async #copyMetadata(controller: ClusterNode): Promise<void> {
+  /** The runbook's procedure for a sole controller that has lost records which the brokers have replicated. */
+  async #recoverFromBroker(controller: ClusterNode): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.kill()))
-    const logDir = controller.logDirs[0]!
-    if (this.remedies.includes(COPY_METADATA)) {
-      rmSync(join(logDir, 'ottla-metadata-checkpoint'))
-      this.remedies.push(DELETE_CHECKPOINT)
-    } else {
-      this.remedies.push(COPY_METADATA)
-    }
-    const copies = this.#nodes.filter((node) => node.isBroker).map((node) => join(node.logDirs[0]!, METADATA))
+    const copies = this.#nodes.filter((node) => node.isBroker).map((node) => node.logDirs[0]!)
     // Within a seed the metadata log never rolls, so its size stands for its end offset.
-    const sizeOf = (dir: string): number => globSync(`${dir}/*.log`).reduce((sum, path) => sum + statSync(path).size, 0)
+    const sizeOf = (dir: string): number =>
+      globSync(join(dir, METADATA, '*.log')).reduce((sum, path) => sum + statSync(path).size, 0)
     const [longest] = copies.toSorted((a, b) => sizeOf(b) - sizeOf(a))
-    rmSync(join(logDir, METADATA), { recursive: true, force: true })
-    cpSync(longest!, join(logDir, METADATA), { recursive: true })
+    await this.#remedy(['storage', 'recover-quorum', '--from', longest!, '-c', controller.properties, '--yes'])
     await controller.sync()
     this.reports.push(METADATA_LOSS)
     this.#deadline = Date.now() + PROGRESS_TIMEOUT_MS
@@ -173,11 +199,12 @@ export class Operator {
 
   async #remedy(args: readonly string[]): Promise<void> {
     const name = args.slice(0, 2).join(' ')
-    const { code, stderr } = await this.#run(args)
+    const { code, stdout, stderr } = await this.#run(args)
     // An online command can fail while the cluster is still starting, and is then tried again.
     if (code !== 0 && args[0] === 'storage') throw new Violation('no way forward', `${name} failed: ${stderr.trim()}`)
     this.remedies.push(name)
-    if (this.remedies.length > MAX_REMEDIES)
+    for (const [, command] of stdout.matchAll(/undo: ottla (.+)/g)) this.#undoCommands.push(command!.split(' '))
+    if (this.remedies.filter((remedy) => remedy === name).length > MAX_REPETITIONS)
       throw new Violation('no way forward', `${name} does not help. ${stderr.trim()}`)
     this.#deadline = Date.now() + PROGRESS_TIMEOUT_MS
   }

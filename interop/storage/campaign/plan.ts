@@ -35,7 +35,13 @@ export interface RoundPlan {
     | 'full disk'
     | 'move'
   /** Destroys flushed data, and takes the place of the fault and the damage. */
-  readonly incident: 'none' | 'hot snapshot' | 'cold snapshot' | 'two damaged replicas' | 'live deletion'
+  readonly incident:
+    | 'none'
+    | 'hot snapshot'
+    | 'cold snapshot'
+    | 'two damaged replicas'
+    | 'live deletion'
+    | 'lost majority'
   /** A strict power cut also removes new files whose directory was not flushed, as POSIX permits. */
   readonly stop: 'clean stop' | 'kill' | 'power cut' | 'strict power cut'
   readonly scope: 'all' | 'victim'
@@ -76,6 +82,17 @@ function withIncident(cluster: ClusterPlan, round: RoundPlan, random: Seeded): R
   )
   const planned: RoundPlan = { ...round, incident, fault: 'none', damages: 0, linksPartition: false }
   if (incident !== 'two damaged replicas') return planned
+  // The pause lets the survivor replicate the last metadata change.
+  if (cluster.topology === 'combined' && round.detailSeed % 2 === 0) {
+    return {
+      ...planned,
+      incident: 'lost majority',
+      scope: 'all',
+      idleMs: 2500,
+      restart: 'together',
+      crashesInRecovery: false,
+    }
+  }
   // A clean stop under load shrinks the ISR, so the undamaged replica could lack the last records.
   return { ...planned, scope: 'all', idleMs: round.stop === 'clean stop' ? 50 : round.idleMs }
 }

@@ -111,8 +111,11 @@ export class Scenario {
       result.damages.push(...(await this.#completeIncident(round, victim, random)))
       if (round.linksPartition || round.damages > 0) await victim.sync()
       await Promise.all(stopped.map((node) => node.keepFiles()))
-      await this.#restart(round, victim, random)
-      await this.#audit(round, victim, stoppedMs, result)
+      const isDamaged = round.damages > 0 || round.incident !== 'none'
+      const operator = new Operator(this.#options.build, this.#nodes, isDamaged ? victim : null)
+      if (round.incident === 'lost majority') await operator.recoverFrom(this.#nodes.find((node) => node !== victim)!)
+      else await this.#restart(round, victim, random)
+      await this.#audit(round, operator, stoppedMs, result)
       await this.#workload.proveWritable()
     } catch (error) {
       if (!(error instanceof Violation)) throw error
@@ -294,10 +297,9 @@ export class Scenario {
     await this.#workload.stop()
   }
 
-  async #audit(round: RoundPlan, victim: ClusterNode, stoppedMs: number, result: RoundResult): Promise<void> {
+  async #audit(round: RoundPlan, operator: Operator, stoppedMs: number, result: RoundResult): Promise<void> {
     const { ledger } = this.#workload
-    const { build, plan: cluster } = this.#options
-    const operator = new Operator(build, this.#nodes, round.damages > 0 || round.incident !== 'none' ? victim : null)
+    const { plan: cluster } = this.#options
     const { reports } = operator
     result.remedies = operator.remedies
     const contents = await operator.restore(async (): Promise<Contents> => {
@@ -317,6 +319,6 @@ export class Scenario {
     const [anomaly] = ledger.anomalies(contents, await this.#workload.readCommitted())
     if (anomaly !== undefined) throw new Violation('wrong data', anomaly)
     ledger.adopt(contents)
-    if (result.outcome !== 'intact') this.#workload.replaceWriters()
+    if (result.outcome !== 'intact' || operator.hasRecoveredQuorum) this.#workload.replaceWriters()
   }
 }
