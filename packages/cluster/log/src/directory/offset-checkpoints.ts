@@ -47,6 +47,13 @@ export class OffsetCheckpoints {
     }
   }
 
+  /** Tries to record how far the logs of an offline directory were acknowledged. Never rejects. */
+  async writeFinalRecoveryPoints(dir: LogDir): Promise<void> {
+    const name = 'recovery-point-offset-checkpoint'
+    const entries = this.#entries(dir, name)
+    await dir.writeCheckpoint(name, () => entries).catch(() => {})
+  }
+
   /** For frequent periodic writes. The logs report a full disk themselves. */
   async writeIfSpace(dir: LogDir, name: CheckpointName): Promise<void> {
     await this.write(dir, name).catch((error: unknown) => {

@@ -124,6 +124,8 @@ export class LogManager {
   readonly #spaceGuards: ReadonlyMap<LogDir, DiskSpaceGuard>
   readonly #wals: ReadonlyMap<LogDir, WriteAheadLog>
   readonly #truncatedRecords: ReadonlyMap<LogDir, TruncatedRecords>
+  readonly #finalCheckpoints: Promise<void>[] = []
+  #isStarted = false
   #isRetentionRunning = false
   #areConfigsLoaded = false
 
@@ -411,6 +413,7 @@ export class LogManager {
   start(brokerEpoch: () => number = () => -1): void {
     const options = this.#options
     const scheduler = this.#scheduler
+    this.#isStarted = true
     for (const { name, dir, path } of this.#interruptedMoves.splice(0)) {
       const current = this.#logs.get(name)
       // The unfinished copy may hold records that a corrupt original has lost.
@@ -488,6 +491,7 @@ export class LogManager {
         else this.#dirFailed(dir, error)
       }
       for (const log of logs) await log.abandon()
+      await Promise.all(this.#finalCheckpoints)
       await dir.close()
     }
   }
@@ -757,6 +761,10 @@ export class LogManager {
     this.#options.world.logger.log('error', 'log directory is offline', { dir: dir.path, problem: error.message })
     void this.#wals.get(dir)!.stop()
     for (const log of this.#logs.inDir(dir)) log.fail(error)
+    // Files were deleted, but the disk works. During the startup, the checkpoint would omit the logs not loaded yet.
+    if (this.#isStarted && error instanceof DiskError && error.code === 'ENOENT') {
+      this.#finalCheckpoints.push(this.#checkpoints.writeFinalRecoveryPoints(dir))
+    }
     this.#options.onDirFailure?.(dir, error)
   }
 }

@@ -1,5 +1,5 @@
 /** Damage that leaves only valid files behind, or that the disk itself reports. */
-import { type Disk, DiskError, randomUuid } from '@ottla/base'
+import { type Disk, DiskError, randomUuid, replaceWhole } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { LogManager } from '../manager/log-manager.ts'
@@ -168,6 +168,21 @@ it('a segment that compaction has shortened just before a crash is not damaged',
   t.sim.kill()
   expect(t.sim.peek(segment(0))!.length).toBeLessThan(LONG.length)
   expect((await t.start()).get('t', 0)!.damage).toBeNull()
+})
+
+it('the last records before a deletion was noticed count as lost, even if the old files return', async () => {
+  const t = await stoppedLog('clean')
+  const manager = await t.start()
+  const log = manager.get('t', 0)!
+  const original = Buffer.from(t.sim.peek(segment(4))!)
+  manager.start()
+  await t.sim.remove(segment(4))
+  log.append(batch(['x'.repeat(100_000)]), CLIENT)
+  await t.clock.drive(log.flush())
+  await log.failIfUnlinked()
+  await t.clock.drive(manager.shutdown(8))
+  await replaceWhole(t.sim, segment(4), original)
+  expect((await t.start()).get('t', 0)!.damage).toContain('flushed up to offset 7')
 })
 
 const INTENDED_REMOVALS: Record<string, (log: PartitionLog, manager: LogManager) => Promise<unknown>> = {
