@@ -152,16 +152,16 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Response
   } else if (!append(core, toSingleBuffer(partition.records ?? EMPTY_BYTES))) {
     return 'failed'
   } else if (partition.highWatermark >= 0) {
-    updateFollowerHighWatermark(core, partition.highWatermark)
-    advanceFullyReplicated(core, decodeOffsetTag(partition.unknownTags, FULLY_REPLICATED_OFFSET_TAG) ?? 0)
+    updateFollowerHighWatermark(core, partition)
   }
   recordLeaderContact(core, role)
   return 'done'
 }
 
-function updateFollowerHighWatermark(core: Core, leaderHighWatermark: number): void {
-  core.committed = Math.max(core.committed, Math.min(leaderHighWatermark, core.log.endOffset))
-  if (core.catchUpOffset === Infinity) core.catchUpOffset = leaderHighWatermark
+function updateFollowerHighWatermark(core: Core, { highWatermark, unknownTags }: FetchResponsePartitionData): void {
+  core.committed = Math.max(core.committed, Math.min(highWatermark, core.log.endOffset))
+  advanceFullyReplicated(core, decodeOffsetTag(unknownTags, FULLY_REPLICATED_OFFSET_TAG) ?? 0)
+  if (core.catchUpOffset === Infinity) core.catchUpOffset = highWatermark
   checkCaughtUp(core)
 }
 
