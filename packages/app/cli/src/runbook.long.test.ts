@@ -158,7 +158,7 @@ it('the commands of the runbook repair a cluster', { timeout: 600_000 }, async (
   expect((await run('storage', 'recover-quorum', '-c', fileOf(1), '--yes')).err).toContain('Stop the node first')
   await kill(1)
   await follow('A lost majority')
-  await runWith('later\n', 'produce', 'orders', ...CLIENT)
+  await runWith('later\n', 'produce', 'orders', '--partition', '0', ...CLIENT)
   expect(await output('txn', 'producers', 'orders', '-o', 'json', ...CLIENT)).toMatch(/"producerId": ?\d{7}/)
   expect(readFileSync(join(dataOf(1), 'orders-0', 'leader-epoch-checkpoint'), 'utf8')).toMatch(/^\d{4} /m)
   expect(await output('consume', 'orders', '-e', ...CLIENT)).toContain('kept')
