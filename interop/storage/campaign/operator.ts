@@ -7,6 +7,7 @@ import { CLUSTER_ID, type ClusterNode } from './cluster.ts'
 import { METADATA } from './ledger.ts'
 import { ADD_SCRAM_ARGS } from './sasl.ts'
 import { type LossReport, PROGRESS_TIMEOUT_MS, Violation } from './verdict.ts'
+import { TOPICS } from './workload.ts'
 
 const UNHEALTHY_EXIT_CODE = 10
 /** Each health check starts a process, so the cluster first gets time to recover by itself. */
@@ -168,11 +169,10 @@ export class Operator {
     if (!args.includes('-c')) args.push('-c', node.properties)
     const help = await this.#build.run([...args.slice(0, 2), '--help'])
     try {
-      await this.#remedy(help.stdout.includes('--yes') ? [...args, '--yes'] : args)
+      await this.#remedyWithRequestedOptions(help.stdout.includes('--yes') ? [...args, '--yes'] : args)
     } catch (error) {
       if (String(error).includes('recover-quorum --from')) return await this.#recoverFromBroker(node)
-      if (!String(error).includes('--add-scram')) throw error
-      await this.#remedy([...args, ...ADD_SCRAM_ARGS, '--yes'])
+      throw error
     }
     const isSoleController = this.#nodes.filter(({ isController }) => isController).length === 1
     if (isSoleController && (node.isController || hasLostMetadata) && /metadata/.test(message)) {
@@ -180,6 +180,21 @@ export class Operator {
     }
     await node.sync()
     node.start()
+  }
+
+  /** Repeats a command that refuses to guess, with the credentials or partition counts that it asks for. */
+  async #remedyWithRequestedOptions(args: readonly string[]): Promise<void> {
+    try {
+      await this.#remedy(args)
+    } catch (error) {
+      const message = String(error)
+      const options = TOPICS.filter(({ topic }) => message.includes(`--partitions ${topic}=`)).flatMap(
+        ({ topic, numPartitions }) => ['--partitions', `${topic}=${numPartitions}`],
+      )
+      if (message.includes('--add-scram')) options.push(...ADD_SCRAM_ARGS)
+      if (options.every((option) => args.includes(option))) throw error
+      await this.#remedyWithRequestedOptions([...args, ...options])
+    }
   }
 
   /** The runbook's procedure for a sole controller that has lost records which the brokers have replicated. */
