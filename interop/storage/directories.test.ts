@@ -6,6 +6,7 @@ import { estate } from './directories/estate.ts'
 import { formatted } from './directories/formatted.ts'
 import { exchange, exchanges } from './directories/handover.ts'
 import { oldSegments } from './directories/old-segments.ts'
+import { recovered } from './directories/recovered.ts'
 
 const cells: Cell[] = []
 afterEach(({ task }) => {
@@ -18,6 +19,7 @@ afterAll(() => writeResults('directories', cells))
 for (const one of exchanges) test(`${one.writer} > ${one.reader}`, () => exchange(one))
 test('estate of kafka-4.4.0', () => estate())
 test('format of kafka-4.4.0', () => formatted())
+test('recovered ottla > kafka-4.4.0', () => recovered())
 test('magic 0 and 1', () => oldSegments())
 test('compaction ottla > kafka-4.4.0', () => compaction('ottla', 'kafka-4.4.0'))
 test('compaction kafka-4.4.0 > ottla', () => compaction('kafka-4.4.0', 'ottla'))
