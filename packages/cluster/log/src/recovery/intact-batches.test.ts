@@ -29,6 +29,10 @@ it.for([
   ['a batch beyond the known end that follows damage', [99, GARBAGE, 101], [99, 101]],
   ['the batches after an inflated first offset', [50, 1, 2], [1, 2]],
   ['the batches around an inflated offset that follows damage', [GARBAGE, 1, 50, 3], [1, 3]],
+  ['all but a last batch whose offset is inflated beyond the known end', [0, 1, 100], [0, 1]],
+  ['the batches around a lowered offset', [0, 1, 0, 3], [0, 1, 3]],
+  ['the batches around an inflated epoch', [0, batchAt(1, 9), 2], [0, 2]],
+  ['the first batch of a new epoch before damage', [0, batchAt(1, 9), GARBAGE], [0, 1]],
   ['the batches around a lowered epoch', [0, 1, batchAt(2, 4), 3], [0, 1, 3]],
 ] as const)('visits %s', async ([, parts, expected]) => {
   expect(await intactOffsets({ [segmentFileName(0, '.log')]: parts })).toEqual(expected)
