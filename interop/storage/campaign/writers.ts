@@ -126,13 +126,17 @@ export function offsetCommitter({ client, ledger, nextSerial }: WriterContext): 
 }
 
 export function configChanger({ client, ledger, nextSerial }: WriterContext): Writer {
+  // A request that times out on a starting broker is still applied once that broker is ready, possibly after the next
+  // attempt on another broker. Repeating the value keeps it from overwriting an acknowledged one.
+  let unacknowledged: number | null = null
   const write = async (): Promise<void> => {
-    const value = nextSerial()
+    const value = (unacknowledged ??= nextSerial())
     const configEntries = [{ name: COUNTER_CONFIG.name, value: String(value) }]
     await client.sendToAny('AlterConfigs', {
       resources: [{ type: TOPIC_RESOURCE, name: COUNTER_CONFIG.topic, configEntries }],
     })
     ledger.acknowledgeCounter(METADATA, value)
+    unacknowledged = null
   }
   return { partition: METADATA, pauseMs: 600, write }
 }
