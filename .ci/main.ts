@@ -33,9 +33,11 @@ const { values: options, positionals } = parseArgs({
 function selectForChange(): Selection {
   const base = process.env['CI_BASE'] ?? 'origin/main'
   const paths = changedPaths('.', base)
-  if (paths === null)
+  if (paths === null) {
     console.log(`A comparison with ${base} does not show the change, so the required stages of every area run.`)
-  else console.log(`Paths changed since ${base}: ${paths.length}`)
+  } else {
+    console.log(`Paths changed since ${base}: ${paths.length}`)
+  }
   return select(stages, paths, BUDGET)
 }
 

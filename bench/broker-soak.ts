@@ -40,8 +40,9 @@ const dir = mkdtempSync(join(tmpdir(), 'ottla-soak-'))
 const program = await programOfCheckout(rootDir)
 const nodes = await localNodes(dir, { program, settings: SETTINGS })
 const httpPorts = await Promise.all(nodes.map(() => freePort()))
-for (const [index, node] of nodes.entries())
+for (const [index, node] of nodes.entries()) {
   appendFileSync(node.properties, `ottla.http.address=127.0.0.1:${httpPorts[index]}\n`)
+}
 const finished = new AbortController()
 const workload = new Workload(
   nodes.map(({ address }) => address),

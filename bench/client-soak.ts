@@ -24,8 +24,9 @@ const { values: options } = parseArgs({
 })
 const minutes = Number(options.minutes)
 const rate = Number(options.rate)
-if (!(minutes >= 4))
+if (!(minutes >= 4)) {
   throw new Error('--minutes must be at least 4, because the last quarter is compared with the second one')
+}
 if (!(rate >= 20)) throw new Error('--rate must be at least 20 records a second')
 
 interface Memory {

@@ -78,11 +78,12 @@ async function fill(source: RunningServer): Promise<void> {
     'wide',
     records(FAILOVER_PARTITIONS, (at) => at),
   )
-  for (let done = 0; done < MEGABYTES; done++)
+  for (let done = 0; done < MEGABYTES; done++) {
     await producer.sendBatch(
       'backlog',
       records(1e6 / RECORD_BYTES, () => done % PARTITIONS),
     )
+  }
 }
 
 async function copy(kind: ServerKind, source: RunningServer, dir: string): Promise<Figures> {

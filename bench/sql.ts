@@ -60,8 +60,9 @@ async function fillTopics(kafka: Kafka): Promise<void> {
 }
 
 function commandFor(side: ServerKind, name: string, topic: string): [command: string, args: string[]] {
-  if (side === 'kafka')
+  if (side === 'kafka') {
     return ['java', ['-Xmx2G', '-cp', classPath, 'Queries', broker.bootstrap, stateDir, name, topic]]
+  }
   const { kind, select } = QUERIES[name]!
   return [
     nodeBinary,
@@ -96,8 +97,9 @@ function verify(
   for (const [at, row] of expected
     .map((one) => JSON.stringify(one))
     .sort()
-    .entries())
+    .entries()) {
     assert.equal(sorted[at], row, `${what} has the row ${sorted[at]} instead of ${row}`)
+  }
 }
 
 async function measure(kafka: Kafka, side: ServerKind, name: string, topic: string) {

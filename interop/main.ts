@@ -62,6 +62,8 @@ if (names.length === 0) usage('Name a test file or a folder.')
 // Programs that look for `node` in the path must find the project's own Node.
 process.env['PATH'] = [join(rootDir, 'node_modules', '.bin'), process.env['PATH']].join(delimiter)
 const failed: string[] = []
-for (const file of names.flatMap(filesOf)) if (!(await runFile(file))) failed.push(file)
+for (const file of names.flatMap(filesOf)) {
+  if (!(await runFile(file))) failed.push(file)
+}
 if (failed.length > 0) console.log(`failed: ${failed.join(', ')}`)
 process.exitCode = failed.length === 0 ? 0 : 1

@@ -158,8 +158,9 @@ function checkDynamicImports({ inputs }: Metafile): void {
   for (const [file, { imports }] of Object.entries(inputs)) {
     if (file.includes('node_modules/')) continue
     const found = imports.find(({ kind, path }) => kind === 'dynamic-import' && inputs[path]?.format === 'cjs')
-    if (found !== undefined)
+    if (found !== undefined) {
       throw new Error(`${file} has an import() of CommonJS: ${found.path}. Import a file that exports its names again`)
+    }
   }
 }
 

@@ -33,8 +33,9 @@ function write(): void {
   for (const path of staleFiles()) {
     const text = files.get(path)
     const file = join(root, path)
-    if (text === undefined) rmSync(file)
-    else {
+    if (text === undefined) {
+      rmSync(file)
+    } else {
       mkdirSync(dirname(file), { recursive: true })
       writeFileSync(file, text)
     }
@@ -47,5 +48,7 @@ if (import.meta.main) {
     const stale = staleFiles()
     for (const path of stale) console.log(`stale: ${path}`)
     process.exitCode = stale.length === 0 ? 0 : 1
-  } else write()
+  } else {
+    write()
+  }
 }

@@ -113,12 +113,16 @@ async function start(name, clone, command, { installs = false, hangUp = false } 
       await new Promise((resolve) => setTimeout(resolve, HANG_UP_MS))
       check(`${name}: keeps running when the terminal is closed`, await answers(port), output)
       process.kill(-group, 'SIGTERM')
-    } else if (isWindows) killTree(group)
-    else child.kill('SIGTERM')
+    } else if (isWindows) {
+      killTree(group)
+    } else {
+      child.kill('SIGTERM')
+    }
     const code = await ended
     // The signal kills npm, so its status says nothing.
-    if (!command.includes('npm'))
+    if (!command.includes('npm')) {
       check(`${name}: ends with 0 on SIGTERM`, code === 0, `it ended with ${code}\n${output}`)
+    }
   }
   check(`${name}: leaves nothing behind`, await isFreeSoon(port), output)
   clearTimeout(guard)

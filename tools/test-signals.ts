@@ -7,6 +7,8 @@ import { afterAll } from 'vitest'
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   const inherited = process.listeners(signal)
   afterAll(() => {
-    for (const listener of process.listeners(signal)) if (!inherited.includes(listener)) process.off(signal, listener)
+    for (const listener of process.listeners(signal)) {
+      if (!inherited.includes(listener)) process.off(signal, listener)
+    }
   })
 }

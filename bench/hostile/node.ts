@@ -42,8 +42,9 @@ export class WatchedNode {
     this.target = target
     this.#kafka = new Kafka({ brokers: [target.kafka], logger: 'error' })
     for (const line of child.output().split('\n')) this.#onProbeLine(line)
-    for (const { process } of [child, ...standalone])
+    for (const { process } of [child, ...standalone]) {
       createInterface({ input: process.stdout }).on('line', (line) => this.#onProbeLine(line))
+    }
   }
 
   static async start(): Promise<WatchedNode> {

@@ -88,10 +88,11 @@ function* extremesOf(
 ): Generator<{ description: string; frame: Buffer }> {
   const smallest = (): Struct => {
     const request = decodeMessage(type, bytes, version) as Struct
-    for (const [struct, field] of arraysIn(request))
+    for (const [struct, field] of arraysIn(request)) {
       struct[field] = (struct[field] as unknown[])
         .toSorted((a, b) => structsIn(b).length - structsIn(a).length)
         .slice(0, 1)
+    }
     for (const struct of structsIn(request)) shorten(struct)
     nameRealTopics(request, 'plain')
     return request
@@ -119,13 +120,21 @@ function* extremesOf(
 /** Short values let more elements fit, and plausible ones pass the first checks. UUIDs have 22 characters. */
 function shorten(struct: Struct): void {
   for (const [field, value] of Object.entries(struct)) {
-    if (field === 'unknownTags') struct[field] = null
-    else if (typeof value === 'string' && value !== '' && value.length !== 22) struct[field] = 'a'
-    else if (Buffer.isBuffer(value)) struct[field] = value.subarray(0, 1)
-    else if (/^(keyType|memberEpoch|shareSessionEpoch|isolationLevel|maxWaitMs|sessionId|sessionEpoch)$/.test(field))
+    if (field === 'unknownTags') {
+      struct[field] = null
+    } else if (typeof value === 'string' && value !== '' && value.length !== 22) {
+      struct[field] = 'a'
+    } else if (Buffer.isBuffer(value)) {
+      struct[field] = value.subarray(0, 1)
+    } else if (
+      /^(keyType|memberEpoch|shareSessionEpoch|isolationLevel|maxWaitMs|sessionId|sessionEpoch)$/.test(field)
+    ) {
       struct[field] = 0
-    else if (/^(acks|replicaId|generationIdOrMemberEpoch)$/.test(field)) struct[field] = -1
-    else if (field === 'resourceType') struct[field] = 2
+    } else if (/^(acks|replicaId|generationIdOrMemberEpoch)$/.test(field)) {
+      struct[field] = -1
+    } else if (field === 'resourceType') {
+      struct[field] = 2
+    }
   }
 }
 
@@ -151,8 +160,12 @@ function structsIn(value: unknown): Struct[] {
 /** Requests for topics that exist get past the first checks. Fields that the version lacks are empty, and stay so. */
 function nameRealTopics(request: Struct, topic: string): void {
   for (const struct of structsIn(request)) {
-    for (const field of ['name', 'topic', 'topicName']) if (struct[field]) struct[field] = topic
-    for (const field of ['index', 'partition', 'partitionIndex']) if (struct[field]) struct[field] = 0
+    for (const field of ['name', 'topic', 'topicName']) {
+      if (struct[field]) struct[field] = topic
+    }
+    for (const field of ['index', 'partition', 'partitionIndex']) {
+      if (struct[field]) struct[field] = 0
+    }
   }
 }
 

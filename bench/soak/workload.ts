@@ -117,7 +117,9 @@ export class Workload {
       groupProtocol,
     })
     const topics = new Set<string>()
-    for await (const { topic } of consumer) if (topics.add(topic).size === 2) break
+    for await (const { topic } of consumer) {
+      if (topics.add(topic).size === 2) break
+    }
     await consumer.close()
     await kafka.admin().topics.delete(name)
     this.counts.clients++

@@ -18,26 +18,32 @@ function build(name: string, seen: () => void): StreamsBuilder {
   const add = <V>(suffix: string, value: Serde<V>, joiner: (one: V, other: V) => V): void => {
     const input = (topic: string): KStream<string, V> => builder.stream<string, V>(topic + suffix, { value }).peek(seen)
     const left = input('left')
-    if (kind === 'count') left.groupByKey().count().toStream().to('out')
-    else if (kind === 'join')
+    if (kind === 'count') {
+      left.groupByKey().count().toStream().to('out')
+    } else if (kind === 'join') {
       left.join(input('right'), joiner, new JoinWindows({ beforeMs: 10_000 })).to('out', { value })
-    else
+    } else {
       left
         .groupByKey()
         .windowedBy(new TimeWindows({ sizeMs: 60_000 }))
         .count()
         .toStream()
         .to('out')
+    }
   }
-  if (name === 'restore') builder.table('empty', { store: 'state' })
-  else if (name === 'filter')
+  if (name === 'restore') {
+    builder.table('empty', { store: 'state' })
+  } else if (name === 'filter') {
     builder
       .stream<string, string>('many')
       .peek(seen)
       .filter((_key, value) => value[0]! < '5')
       .to('out')
-  else if (format === 'avro') add('-avro', avro(EVENT), (one, { note }) => ({ ...one, note }))
-  else add('', string(), (one, other) => one + other)
+  } else if (format === 'avro') {
+    add('-avro', avro(EVENT), (one, { note }) => ({ ...one, note }))
+  } else {
+    add('', string(), (one, other) => one + other)
+  }
   return builder
 }
 

@@ -112,7 +112,9 @@ async function runWorkloads(run: Run, size: number, kinds: readonly ServerKind[]
   for (const workload of workloads) {
     // Neither system always goes first.
     targets.reverse()
-    for (const target of targets) if (systemsOf(workload).includes(target.kind)) await runRow(run, workload, target)
+    for (const target of targets) {
+      if (systemsOf(workload).includes(target.kind)) await runRow(run, workload, target)
+    }
   }
 }
 
@@ -148,8 +150,9 @@ async function runFootprints({ dir, ottla, provenance }: Run): Promise<void> {
     await cluster.start(ottla, 1)
     const footprint = await measureFootprint(cluster, name)
     console.log(footprint)
-    if (resultsFile !== undefined)
+    if (resultsFile !== undefined) {
       updateResults(resultsFile, { footprints: { [name]: { ...provenance, ...footprint } } })
+    }
   }
 }
 

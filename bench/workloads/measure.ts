@@ -48,8 +48,9 @@ export async function measure(cluster: Cluster, workload: Workload, options: Mea
   while (rounds.length < options.rounds) rounds.push(await runWindow(`round ${rounds.length + 1}`, seconds))
   const remaining = cluster.segmentFiles(name).filter((file) => segmentsBefore.has(file))
   const deletedSegments = segmentsBefore.size - remaining.length
-  if (scenario === 'retention' && deletedSegments === 0)
+  if (scenario === 'retention' && deletedSegments === 0) {
     throw new Error('retention deleted no segment during the rounds')
+  }
   return { warmUp: warmed, rounds, deletedSegments }
 }
 

@@ -40,11 +40,13 @@ describe.each(names)('%s', (name) => {
     await target?.kill()
   })
   for (const check of suite) {
-    if (name === 'ottla') test(check.name, () => servedOrRefused(check, server!))
-    else
+    if (name === 'ottla') {
+      test(check.name, () => servedOrRefused(check, server!))
+    } else {
       test(
         check.name,
         since(check.since ?? 0, () => check.run(server!), name),
       )
+    }
   }
 })

@@ -175,7 +175,9 @@ async function committedOnly(): Promise<void> {
   const read = async (isolationLevel: 'read_committed' | 'read_uncommitted', count: number): Promise<string> => {
     await using consumer = kafka.consumer({ topics: ['tx'], autoOffsetReset: 'earliest', isolationLevel })
     const values: string[] = []
-    for await (const { value } of consumer) if (values.push(String(value)) === count) break
+    for await (const { value } of consumer) {
+      if (values.push(String(value)) === count) break
+    }
     return values.join('')
   }
   const found = [await read('read_committed', 5), await read('read_uncommitted', 10)]

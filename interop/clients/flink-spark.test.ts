@@ -78,7 +78,9 @@ async function writeGaps(driver: Driver, topic: string): Promise<string[]> {
     const records = keys.map((key) => ({ key, value, partition: 0 }))
     await driver.call('begin', { producer: topic, transactionalId: topic, topic, records })
     if (end !== 'open') await driver.call('end', { producer: topic, commit: end === 'commit' })
-    if (end === 'commit') for (const [at, key] of keys.entries()) lastOffsets.set(key, offset + at)
+    if (end === 'commit') {
+      for (const [at, key] of keys.entries()) lastOffsets.set(key, offset + at)
+    }
     // The marker at the end of a transaction also has an offset.
     offset += keys.length + 1
   }

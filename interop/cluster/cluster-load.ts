@@ -182,8 +182,9 @@ export class ClusterLoad {
     const total = ends.reduce((sum, { offset }) => sum + offset, 0)
     const records: StoredRecord[] = []
     await using consumer = this.#kafka.consumer({ topics: [TOPIC], autoOffsetReset: 'earliest' })
-    for await (const { value, partition, offset } of consumer)
+    for await (const { value, partition, offset } of consumer) {
       if (records.push({ value: String(value), partition, offset }) === total) break
+    }
     return records
   }
 

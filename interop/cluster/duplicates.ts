@@ -46,9 +46,11 @@ export async function describeDuplicates(
     const copies = await Promise.all(records.map((record) => copyOf(kafka, topic, record)))
     const distinct = (key: keyof Copy): number => new Set(copies.map((copy) => copy[key])).size
     const isEpochBump = distinct('producerId') === 1 && distinct('producerEpoch') === copies.length
-    if (isEpochBump && value.startsWith(librdkafkaPrefix))
+    if (isEpochBump && value.startsWith(librdkafkaPrefix)) {
       console.log(`      librdkafka has sent a record again with a new epoch: ${JSON.stringify(copies)}`)
-    else faults.push(JSON.stringify(copies))
+    } else {
+      faults.push(JSON.stringify(copies))
+    }
   }
   return faults
 }

@@ -149,7 +149,9 @@ class Stage {
   async read(): Promise<number> {
     let count = 0
     await using consumer = this.#kafka!.consumer({ topics: [TOPIC], autoOffsetReset: 'earliest' })
-    for await (const record of consumer) if (record.value !== null && ++count === 2000) break
+    for await (const record of consumer) {
+      if (record.value !== null && ++count === 2000) break
+    }
     return count
   }
 

@@ -70,8 +70,9 @@ export async function exchangeWithConverters(registry: string): Promise<void> {
     const { code, stdout, stderr } = await runCommand('python3', [script, pythonSchemaModules, registry, format], {
       stdin: bytes!,
     })
-    if (code !== 0)
+    if (code !== 0) {
       throw new Error(`the client failed with ${format}: ${stderr.trim().split('\n').slice(-3).join(' ')}`)
+    }
     const { schema, value } = await converter.fromBytes('any', Buffer.from(stdout.trim(), 'hex'))
     deepStrictEqual(value, READ[format])
     deepStrictEqual(

@@ -91,8 +91,9 @@ export async function startWorker(
 }
 
 function commandOf(kind: 'kafka' | 'ottla', plugins: readonly string[]): Command {
-  if (kind === 'ottla')
+  if (kind === 'ottla') {
     return [nodeBinary, join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts'), 'connect', 'start', '--config']
+  }
   return ['java', ...JVM, ...kafkaWorker(plugins)]
 }
 

@@ -110,8 +110,9 @@ function debian(packages: Readonly<Record<string, string>>): void {
   const isMissing = (program: string): boolean => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0
   const missing = Object.entries(packages).flatMap(([program, name]) => (isMissing(program) ? [name] : []))
   if (missing.length === 0) return
-  if (process.getuid?.() !== 0)
+  if (process.getuid?.() !== 0) {
     throw new Error(`programs are missing: run \`sudo apt-get install ${missing.join(' ')}\``)
+  }
   console.log(`installing ${missing.join(', ')} ...`)
   run('apt-get', ['update', '-q'])
   run('apt-get', ['install', '-q', '-y', '--no-install-recommends', ...missing])

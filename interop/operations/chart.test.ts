@@ -67,8 +67,9 @@ test('only the nodes reach the ports of the nodes, and an empty list allows nobo
 
 test('each installation has its own password and key, unless it brings Secrets', () => {
   const [one, other] = [parseManifests(renderChart()), parseManifests(renderChart())]
-  for (const name of ['kafka-admin', 'kafka-metrics', 'kafka-tls'])
+  for (const name of ['kafka-admin', 'kafka-metrics', 'kafka-tls']) {
     expect(dataOf(one, 'Secret', name)).not.toEqual(dataOf(other, 'Secret', name))
+  }
   expect(dataOf(one, 'ConfigMap', 'kafka-ca')).toEqual({ 'ca.crt': dataOf(one, 'Secret', 'kafka-tls')['ca.crt'] })
   const own = renderChart(OWN_VALUES)
   expect(own).not.toMatch(/kind: Secret|kafka-admin|kafka-metrics|kafka-tls/)

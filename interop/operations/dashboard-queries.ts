@@ -42,11 +42,14 @@ function dashboardQueries(dashboard: string, { panels, templating }: Dashboard):
   const queries: NamedQuery[] = []
   for (const { name, type, query } of templating.list) {
     // Grafana evaluates the surrounding query_result() or label_values() itself.
-    if (type === 'query')
+    if (type === 'query') {
       queries.push([`${dashboard}, selector ${name}`, query.replace(/^\w+\((.*?)(, \w+)?\)$/, '$1')])
+    }
   }
   for (const { title, targets = [] } of panels.flatMap((panel) => [panel, ...(panel.panels ?? [])])) {
-    for (const { expr } of targets) if (expr !== undefined) queries.push([`${dashboard}, ${title}`, expr])
+    for (const { expr } of targets) {
+      if (expr !== undefined) queries.push([`${dashboard}, ${title}`, expr])
+    }
   }
   return queries
 }

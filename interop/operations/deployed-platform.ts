@@ -42,8 +42,9 @@ export class DeployedPlatform {
 
   async expectLoginRequired(): Promise<void> {
     const paths = { registry: '/subjects', gateway: '/topics', connect: '/connectors', sql: '/metrics' }
-    for (const [service, path] of Object.entries(paths))
+    for (const [service, path] of Object.entries(paths)) {
       await expect(this.#curl(this.#url(service as Service, path))).rejects.toThrow(/error: 401/)
+    }
   }
 
   /** A user without ACLs gains nothing from the accounts of the services. */
@@ -96,8 +97,9 @@ export class DeployedPlatform {
   }
 
   async expectConsoleShowsServices(): Promise<void> {
-    for (const [path, text] of Object.entries({ schemas: 'orders-value', connectors: 'fake-users', sql: 'SALES' }))
+    for (const [path, text] of Object.entries({ schemas: 'orders-value', connectors: 'fake-users', sql: 'SALES' })) {
       await expect.poll(() => this.#request(`http://127.0.0.1:8080/api/${path}`), POLL).toContain(text)
+    }
   }
 
   #url(service: Service, path: string, host = this.#deployment.hostOf(service)): string {

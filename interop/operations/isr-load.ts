@@ -33,9 +33,11 @@ export class IsrLoad {
       this.#acknowledged.push(value)
     })
     const watching = repeat(async () => {
-      for (const { name, partitions } of await kafka.admin().topics.list({ internal: true }))
-        for (const { index, isr } of partitions)
+      for (const { name, partitions } of await kafka.admin().topics.list({ internal: true })) {
+        for (const { index, isr } of partitions) {
           if (isr.length < MIN_ISR) problems.add(`${name}-${index} has the ISR [${isr.join()}]`)
+        }
+      }
     })
     try {
       await work()
@@ -59,7 +61,9 @@ export class IsrLoad {
     expect(ends.reduce((sum, { offset }) => sum + offset, 0)).toBe(this.#acknowledged.length)
     const stored: string[] = []
     await using consumer = kafka.consumer({ topics: [TOPIC], autoOffsetReset: 'earliest' })
-    for await (const { value } of consumer) if (stored.push(String(value)) === this.#acknowledged.length) break
+    for await (const { value } of consumer) {
+      if (stored.push(String(value)) === this.#acknowledged.length) break
+    }
     expect(stored.toSorted()).toEqual(this.#acknowledged.toSorted())
   }
 }

@@ -185,8 +185,9 @@ test("Kafka's tools confirm a reassignment between three brokers, and the remova
   const plan = `--reassignment-json-file ${jsonFile('move.json', JSON.parse(generated.trim().split('\n').at(-1)!))}`
 
   await ottla(reassign, `--execute ${plan} --throttle 1000`)
-  for (const line of ['--list', `--verify ${plan}`])
+  for (const line of ['--list', `--verify ${plan}`]) {
     expect(await ottla(reassign, line)).toBe(await java(reassign, line))
+  }
   await expect(ottla(reassign, `--execute ${plan}`)).rejects.toThrow('--additional')
   expect(await ottla(reassign, `--cancel ${plan}`)).toContain('Successfully cancelled')
 

@@ -27,8 +27,9 @@ describe.skipIf(cannotMakeNetworks() !== null)('the services of the chart', () =
   })
 
   test('both registries accept a schema', async () => {
-    for (const pod of ['kafka-registry-0', 'kafka-registry-1'])
+    for (const pod of ['kafka-registry-0', 'kafka-registry-1']) {
       await platform.registerSchema(pod, `${pod}.kafka-services.default.svc`)
+    }
   })
 
   test('work together, and appear in the console', async () => {

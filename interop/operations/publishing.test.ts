@@ -120,21 +120,24 @@ describe.skipIf(cannotMakeNetworks() !== null)('a release', () => {
 
   test('the package reproduces license and NOTICE files', async () => {
     const notices = await run('tar', '-xOf', join(assets, `ottla-${VERSION}.tgz`), 'package/THIRD-PARTY.txt')
-    for (const file of ['preact/LICENSE', 'aws-msk-iam-sasl-signer-js/NOTICE'])
+    for (const file of ['preact/LICENSE', 'aws-msk-iam-sasl-signer-js/NOTICE']) {
       expect(notices).toContain(readFileSync(join(rootDir, 'node_modules', file), 'utf8').trim())
+    }
   })
 
   test('the audit covers bundled, embedded and installed libraries, but no development tools', async () => {
     await audit(['vitest'], ['tokio'])
-    for (const name of ['hono', '@preact/signals', 'fast-uri', 'pg-protocol', 'msgpackr'])
+    for (const name of ['hono', '@preact/signals', 'fast-uri', 'pg-protocol', 'msgpackr']) {
       await expect(audit([name], [])).rejects.toThrow(new RegExp(`TEST-npm.*${name}`))
+    }
     await expect(audit([], ['lz4_flex'])).rejects.toThrow(/TEST-crates.*lz4_flex/)
   })
 
   test('users can fetch the published packages, images and chart', async () => {
     await release('--publish')
-    for (const name of ['ottla', '@ottla/client'])
+    for (const name of ['ottla', '@ottla/client']) {
       expect(await run('npm', 'view', `${name}@${VERSION}`, 'version')).toBe(`${VERSION}\n`)
+    }
     expect(await run('npm', 'view', '@ottla/kafkajs', 'versions')).toMatch(/\b2\.\d+\.\d+/)
     const image = `${registry}/ottla:${VERSION}`
     const rendered = await run('helm', 'template', 'kafka', `oci://${registry}/charts/ottla`, '--version', VERSION)

@@ -83,8 +83,9 @@ async function groupOffsets({ address }: Region): Promise<Set<string>> {
   await using kafka = new Kafka({ brokers: [address] })
   const offsets = new Set<string>()
   for (const group of ['payment', 'inventory', 'analytics']) {
-    for (const { topic, partition, offset } of await kafka.admin().groups.committed(group))
+    for (const { topic, partition, offset } of await kafka.admin().groups.committed(group)) {
       offsets.add(`${group} ${topic}-${partition} ${offset}`)
+    }
   }
   return offsets
 }

@@ -66,6 +66,8 @@ async function valuesOf(topic) {
     isolationLevel: 'read_committed',
   })
   const values = []
-  for await (const { value } of consumer) if (values.push(value) === count) break
+  for await (const { value } of consumer) {
+    if (values.push(value) === count) break
+  }
   return values
 }

@@ -45,8 +45,9 @@ test('the tutorial works, and its shop has no type errors', async () => {
   const start = await terminalFor()
   const running: Terminal[] = []
   const follow = async (step: Step): Promise<void> => {
-    if (step.kind === 'file')
+    if (step.kind === 'file') {
       return (step.isAdded ? appendFileSync : writeFileSync)(join(project, step.path), step.text)
+    }
     if (step.kind === 'output') return running.at(-1)!.prints(step.output)
     if (step.kind === 'ctrl-c') {
       while (running.length > 0) await running.pop()!.ctrlC()

@@ -63,13 +63,15 @@ function single(): string[] {
 
 /** Describes a test of data directories. */
 function exchanged(cell: string): string {
-  if (cell.includes(' > '))
+  if (cell.includes(' > ')) {
     return 'the second server starts on the data directory of the first, reads everything and writes more; then the first does the same'
+  }
   if (cell.startsWith('estate')) {
     return 'Ottla keeps the data that Apache Kafka has written, including delegation tokens, and Apache Kafka can still read it'
   }
-  if (cell.startsWith('format'))
+  if (cell.startsWith('format')) {
     return 'kafka-storage formats a directory, at the newest and the oldest metadata version, and Ottla starts on it'
+  }
   return 'both servers open segments from before Kafka 0.11, serve fetches from them and index them'
 }
 

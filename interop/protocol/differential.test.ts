@@ -280,7 +280,9 @@ const both = new Set([...kafka.offered.keys()].filter((key) => other.offered.has
 
 afterAll(async () => {
   await Promise.allSettled([kafka.target.stop(), other.target.stop()])
-  if (options.coverage) for (const line of coverage.lines([...asked.keys()].sort())) console.log(line)
+  if (options.coverage) {
+    for (const line of coverage.lines([...asked.keys()].sort())) console.log(line)
+  }
   const versions = Object.fromEntries([...asked].map(([api, counts]) => [api, Object.fromEntries(counts)]))
   const missing = [...kafka.offered.keys()].filter((key) => !both.has(key))
   writeResults('differential', { other: OTHER, missing, versions })
@@ -300,8 +302,9 @@ for (const conversation of conversations) {
       differences(a, b, '', found)
       const serious = found.filter((one) => !isMeant(label, one))
       noteVersion(label, serious.length === 0)
-      for (const [path, theirs, ours] of serious.slice(0, 6))
+      for (const [path, theirs, ours] of serious.slice(0, 6)) {
         findings.push(`${label}: ${path}: ${short(ours)} instead of ${short(theirs)}`)
+      }
     }
     expect(want.size, 'responses of Apache Kafka').toBeGreaterThan(0)
     expect(findings.slice(0, 200)).toEqual([])

@@ -98,8 +98,9 @@ for (const server of ['kafka', 'ottla'] as const) {
         describe(client.name, { concurrent: !isExclusive }, () => {
           let bench: Bench | undefined
           afterAll(() => bench?.reset())
-          for (const scenario of own)
+          for (const scenario of own) {
             testScenario(server, client, scenario, () => (bench ??= new Bench(target!, client)))
+          }
         })
       }
     }

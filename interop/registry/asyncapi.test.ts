@@ -89,8 +89,9 @@ test('the parser accepts all three formats, with references, owners, rules and g
     await new RegistryClient(registry).call('POST', `/subjects/${subject}/versions`, body)
   }
   await using kafka = new Kafka({ brokers: [brokers], logger: 'error' })
-  for (const topic of ['avro', 'plain.v1'])
+  for (const topic of ['avro', 'plain.v1']) {
     await kafka.admin().groups.commit('mail/ü #1', { topic, partition: 0, offset: 0 })
+  }
 
   const text = ottla('asyncapi', '-r', registry.replace('//', '//me:hunter2@'))
   expect(text).not.toContain('hunter2')

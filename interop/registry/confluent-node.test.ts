@@ -69,7 +69,9 @@ async function changelog(name: string, kind: Kind, value: Serde<Order>, schema: 
     await client.register(`${log}-value`, { schemaType: kind.toUpperCase(), schema: JSON.stringify(schema) })
     const serializer = new confluent[`${kind}Serializer`](client, 'VALUE', { useLatestVersion: true })
     await kafka.producer().send(log, { key: 'a', value: await serializer.serialize(log, { id: 'x' }) })
-  } else await kafka.producer().send(input, { key: 'a', value: { id: 'x' } })
+  } else {
+    await kafka.producer().send(input, { key: 'a', value: { id: 'x' } })
+  }
   await kafka.producer().send(input, { key: 'a', value: { id: 'y' } })
   const builder = new StreamsBuilder()
   builder
@@ -80,8 +82,9 @@ async function changelog(name: string, kind: Kind, value: Serde<Order>, schema: 
   await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: name, statestoreCacheMaxBytes: 0 })
   const read = async (): Promise<string | undefined> => {
     const deserializer = new confluent[`${kind}Deserializer`](client, 'VALUE', { validate: true })
-    for await (const record of kafka.consumer({ topics: [log], autoOffsetReset: 'earliest' }))
+    for await (const record of kafka.consumer({ topics: [log], autoOffsetReset: 'earliest' })) {
       if (record.offset === 1) return (await deserializer.deserialize(log, record.value!)).id
+    }
     return undefined
   }
   deepStrictEqual(await Promise.race([read(), streams.run()]), 'xy')

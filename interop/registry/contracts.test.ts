@@ -153,7 +153,7 @@ test.each([
   const place = await declare('Avro', {
     domainRules: [{ name: 'r', kind: 'CONDITION', mode: 'WRITE', type: 'CEL', expr }],
   })
-  for (const { name, write } of CLIENTS)
+  for (const { name, write } of CLIENTS) {
     expect(
       await write(place, ADA).then(
         () => true,
@@ -161,6 +161,7 @@ test.each([
       ),
       name,
     ).toBe(isAccepted)
+  }
 })
 
 test("Confluent's clients refuse to write with the keys of persons", async () => {

@@ -102,8 +102,9 @@ function stopWildcardsAtInternalTopics(apiKey: number, response: object): void {
   if (apiKey !== protocol.ApiKey.Metadata) return
   const { READ, DESCRIBE, DESCRIBE_CONFIGS } = protocol.AclOperation
   for (const described of (response as protocol.MetadataResponse).topics) {
-    if (described.isInternal && described.topicAuthorizedOperations > 0)
+    if (described.isInternal && described.topicAuthorizedOperations > 0) {
       described.topicAuthorizedOperations &= (1 << READ) | (1 << DESCRIBE) | (1 << DESCRIBE_CONFIGS)
+    }
   }
 }
 

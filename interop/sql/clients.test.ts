@@ -58,10 +58,12 @@ test('ksqldb-client of npm', async () => {
   for (const sql of [
     "create stream orders (region string, total int) with (kafka_topic = 'orders', partitions = 2, value_format = 'json');",
     'create table sales as select region, sum(total) as total from orders group by region emit changes;',
-  ])
+  ]) {
     expect(await client.executeStatement(sql)).toMatchObject({ status: 200, error: undefined })
-  for (const total of [1, 2, 3])
+  }
+  for (const total of [1, 2, 3]) {
     expect((await client.insertInto('orders', { region: 'EU', total })).data?.rows).toEqual([{ status: 'ok', seq: 0 }])
+  }
   await vi.waitFor(async () => {
     const { data } = await client.query("select * from sales where region = 'EU';")
     expect(data?.rows).toEqual([{ REGION: 'EU', TOTAL: 6 }])

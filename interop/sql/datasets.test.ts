@@ -54,8 +54,9 @@ async function load(events: readonly Event[]): Promise<(statements: string) => P
     ])
     onTestFinished(async () => void (await stopChild(child)))
     let output = ''
-    for (const stream of [child.process.stdout, child.process.stderr])
+    for (const stream of [child.process.stdout, child.process.stderr]) {
       stream.on('data', (chunk) => (output += String(chunk)))
+    }
     await once(child.process, 'close')
     expect(child.process.exitCode, output).toBe(0)
     return output.trim().split('\n').sort()

@@ -43,8 +43,9 @@ function startLoad(kafka: Kafka) {
     .consumer({ groupId: 'reader', topics: ['SALES'], autoOffsetReset: 'earliest', isolationLevel: 'read_committed' })
     .run({
       eachBatch: ({ records }) => {
-        for (const { key, value } of records)
+        for (const { key, value } of records) {
           counts.get(String(key))!.push((JSON.parse(String(value)) as { N: number }).N)
+        }
       },
     })
   const producer = kafka.producer()

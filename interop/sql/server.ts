@@ -23,6 +23,8 @@ export async function startSqlServer(args: readonly string[], authorization?: st
 
 export async function rowsOf(client: SqlClient, sql: string): Promise<Row[]> {
   const rows: Row[] = []
-  for await (const event of client.query(sql)) if (event.type === 'rows') rows.push(...event.rows)
+  for await (const event of client.query(sql)) {
+    if (event.type === 'rows') rows.push(...event.rows)
+  }
   return rows
 }

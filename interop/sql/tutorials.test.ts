@@ -54,8 +54,9 @@ test.for(names)('%s', { timeout: 120_000 }, async (name) => {
     const topic = statement.type === 'create' ? statement.properties['KAFKA_TOPIC'] : undefined
     const own = inputs.filter((input) => input.topic === topic)
     // ksqlDB's test runner creates the topics of the input.
-    if (own.length > 0 && !/partitions/i.test(statement.text))
+    if (own.length > 0 && !/partitions/i.test(statement.text)) {
       await kafka.admin().topics.create({ name: topic!, partitions: 1 })
+    }
     await session.execute(statement)
     for (const { key, value, timestamp = 0 } of written.has(topic!) ? [] : own) {
       const source = sourceOf(topic!)

@@ -46,14 +46,17 @@ async function countWords(target: Target, driver: Driver, protocol: string): Pro
     }
     const end = Date.now() + LIMIT_MS
     for (let kills = 0; kills < KILLS; ) {
-      if (Date.now() > end)
+      if (Date.now() > end) {
         throw new Error(`the output has ${await written()} records: ${program.output().slice(-3000)}`)
+      }
       const offset = await written()
       if (offset > (total * (kills + 1)) / (KILLS + 2)) {
         await target.crash()
         kills++
         console.log(`${target.name}: killed after ${offset} of ${total} words`)
-      } else await sleep(50)
+      } else {
+        await sleep(50)
+      }
     }
     const consume = { topic: OUTPUT, partition: 0, isolation: 'read_committed' } as const
     const limitMs = end - Date.now()

@@ -31,11 +31,13 @@ const declarations = new Declarations({
 const problems = new Set<string>()
 
 function writeOrCheck(file: string, text: string): void {
-  if (!process.argv.includes('--check')) writeFileSync(file, text)
-  else if (!existsSync(file) || readFileSync(file, 'utf8') !== text)
+  if (!process.argv.includes('--check')) {
+    writeFileSync(file, text)
+  } else if (!existsSync(file) || readFileSync(file, 'utf8') !== text) {
     problems.add(
       `The public API has changed. If you meant that, run \`npm run api\` and commit ${relative(root, file)}`,
     )
+  }
 }
 
 const shown = new Set<Declaration>()

@@ -49,8 +49,9 @@ export function bundledLibraries(bundles: readonly Metafile[]): BundledLibrary[]
 function embeddedLibraries(folder: string, inputs: readonly string[]): Library[] {
   const libraries = new Map<string, Library>()
   const scan = (file: string, pattern: RegExp, ecosystem: Library['ecosystem']): void => {
-    for (const [, name, version] of readFileSync(file, 'latin1').matchAll(pattern))
+    for (const [, name, version] of readFileSync(file, 'latin1').matchAll(pattern)) {
       libraries.set(`${name}@${version}`, { ecosystem, name: name!.replace('+', '/'), version: version! })
+    }
   }
   for (const input of inputs) scan(join(root, input), INLINED_PACKAGE, 'npm')
   for (const file of globSync('**/*.wasm', { cwd: folder })) scan(join(folder, file), CRATE_PATH, 'cargo')
@@ -101,8 +102,9 @@ function licenseText({ name, license }: Library, folder: string): string {
   const texts = files.filter((file) => /^(licen[cs]e|copying)([.-][\w.]+)?$/i.test(file)).map(read)
   const fileWithNotice = FILES_WITH_NOTICE[name]
   if (texts.length === 0) {
-    if (license !== 'Apache-2.0' && fileWithNotice === undefined)
+    if (license !== 'Apache-2.0' && fileWithNotice === undefined) {
       throw new Error(`${name} is bundled but has no license file`)
+    }
     texts.push('Apache License 2.0: see LICENSE')
   }
   if (fileWithNotice !== undefined) texts.push(firstComment(read(fileWithNotice)))

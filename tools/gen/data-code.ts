@@ -117,8 +117,9 @@ export function featuresCode(features: string, announced: string): string {
   const others: string[] = []
   const defaults: string[] = []
   for (const row of rows(features)) {
-    if (row[0] === 'metadata.version') levels.push(metadataVersion(row))
-    else if (row[0] === 'defaults') {
+    if (row[0] === 'metadata.version') {
+      levels.push(metadataVersion(row))
+    } else if (row[0] === 'defaults') {
       const levelsOf = row.slice(2).map((pair) => `['${pair.replace('=', `', `)}]`)
       defaults.push(`  ['${row[1]}', new Map([${levelsOf.join(', ')}])],`)
     } else {

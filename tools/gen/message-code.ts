@@ -207,7 +207,9 @@ class StructCode {
         contains(this.#flexible, version) ? 'readUnknownTags(reader)' : 'null',
       )
       body.push(`    unknownTags: ${chooseExpression(choices)},`)
-    } else if (this.#hasTags) body.push('    unknownTags: null,')
+    } else if (this.#hasTags) {
+      body.push('    unknownTags: null,')
+    }
     const lines = tagged.length === 0 ? ['  return {', ...body, '  }'] : this.#readTagged(body, tagged)
     const text = lines.join('\n')
     return [
@@ -221,8 +223,9 @@ class StructCode {
   #readTagged(body: readonly string[], tagged: readonly Field[]): string[] {
     const lines = [`  const message: ${this.#name} = {`, ...body, '  }']
     const unless = rangeCondition(this.#flexible, this.#versions)
-    if (unless !== null)
+    if (unless !== null) {
       lines.push(`  if (!(${unless})) return message`.replace(/!\(version >= (\d+)\)/, 'version < $1'))
+    }
     lines.push(
       '  for (let left = reader.tagCount(); left > 0; left--) {',
       '    const tag = reader.uvarint()',
@@ -233,8 +236,9 @@ class StructCode {
       const condition = rangeCondition(this.#tagVersions(field), this.#flexible)
       const value = this.#readTaggedValue(field)
       lines.push(`      case ${field.tag!.number}:`)
-      if (condition === null) lines.push(`        message.${field.jsonName} = ${value}`)
-      else {
+      if (condition === null) {
+        lines.push(`        message.${field.jsonName} = ${value}`)
+      } else {
         lines.push(`        if (${condition}) message.${field.jsonName} = ${value}`)
         lines.push('        else message.unknownTags = reader.unknownTag(message.unknownTags, tag, end)')
       }
@@ -401,8 +405,9 @@ class StructCode {
           `  else refuseTags(message.unknownTags, '${this.#name}', version)`,
         ]
       }
-      if (outside === condition)
+      if (outside === condition) {
         throw new Error(`${this.#name}: flexible versions must not end before the last version`)
+      }
       lines.push(
         `  if (${outside}) {`,
         `    refuseTags(message.unknownTags, '${this.#name}', version)`,
@@ -429,8 +434,9 @@ class StructCode {
       `  if (${this.#isWritten(field)}) {`,
       `    writer.uvarint(${number})`,
     ]
-    if (size !== null) lines.push(`    writer.uvarint(${size})`, `    ${value}`)
-    else {
+    if (size !== null) {
+      lines.push(`    writer.uvarint(${size})`, `    ${value}`)
+    } else {
       lines.push('    const mark = writer.beginSized()', `    ${value.replaceAll('\n', '\n  ')}`)
       if (field.type.kind === 'array') {
         lines.push(`    ${this.#writeElements(field, field.type.element, true).replaceAll('\n', '\n  ')}`)
@@ -463,8 +469,9 @@ class StructCode {
     const type = field.type
     const orNull = isNullable(field, this.#versions) ? `${value} === null || ` : ''
     if (type.kind === 'struct') return `${orNull}!isDefault${this.#nameOf(type)}(${value})`
-    if (type.kind === 'array' || type.name === 'bytes' || type.name === 'records')
+    if (type.kind === 'array' || type.name === 'bytes' || type.name === 'records') {
       return `${orNull}${value}.length !== 0`
+    }
     if (type.name === 'bool') return this.#default(field) === 'true' ? `!${value}` : value
     return `${value} !== ${this.#default(field)}`
   }

@@ -46,7 +46,7 @@ function pushImage({ registry, architectures }: Release, variant: string): void 
   const manifest = localImage(VERSION + variant, 'all')
   run('podman', 'manifest', 'create', manifest, ...images)
   try {
-    for (const tag of [VERSION, CHANNEL])
+    for (const tag of [VERSION, CHANNEL]) {
       run(
         'podman',
         'manifest',
@@ -56,6 +56,7 @@ function pushImage({ registry, architectures }: Release, variant: string): void 
         manifest,
         `docker://${registry}/ottla:${tag}${variant}`,
       )
+    }
   } finally {
     run('podman', 'manifest', 'rm', manifest)
   }

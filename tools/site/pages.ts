@@ -46,7 +46,9 @@ export function sidebarOf(index: string): SidebarSection[] {
       current = { text: heading, collapsed: level === '###', items: [] }
       if (level === '##') sections.push(current)
       else sections.at(-1)!.items.push(current)
-    } else if (link !== undefined) current!.items.push({ text: text!, link })
+    } else if (link !== undefined) {
+      current!.items.push({ text: text!, link })
+    }
   }
   return sections
 }

@@ -67,8 +67,9 @@ export function documents(files: readonly SourceFile[]): Finding[] {
     for (const kind of ['dependencies', 'devDependencies', 'optionalDependencies']) {
       for (const [name, version] of Object.entries(json[kind] ?? {})) {
         if (name.startsWith('@ottla/')) continue
-        if (!/^\d/.test(version))
+        if (!/^\d/.test(version)) {
           findings.push({ path: file.path, line: 0, message: `${name} ${version}: pin it exactly` })
+        }
         if (!reasons.includes(`\`${name}\``)) {
           findings.push({ path: file.path, line: 0, message: `${name} has no line in docs/dependencies.md` })
         }

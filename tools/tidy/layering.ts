@@ -26,8 +26,9 @@ export function layering(files: readonly SourceFile[], table: Readonly<Record<st
     for (const match of file.text.matchAll(IMPORT)) {
       const target = match[1] ?? match[2] ?? ''
       const problem = importProblem(target, file.path, from, table)
-      if (problem !== null)
+      if (problem !== null) {
         findings.push({ path: file.path, line: lineOf(file.text, match.index + 1), message: problem })
+      }
     }
   }
   return findings
@@ -38,8 +39,9 @@ function groupOrder(files: readonly SourceFile[], table: Readonly<Record<string,
   const ranks = new Map(files.map(({ path }) => [packageOf(path), GROUPS.indexOf(path.split('/')[1] ?? '')]))
   const isService = (name: string): boolean => ranks.get(name) === GROUPS.indexOf('services')
   const problems = (from: string, to: string): string[] => {
-    if ((ranks.get(to) ?? -1) > (ranks.get(from) ?? Infinity))
+    if ((ranks.get(to) ?? -1) > (ranks.get(from) ?? Infinity)) {
       return [`${from} imports ${to}, which is in a higher group`]
+    }
     if (!isService(from) || !isService(to) || serviceFrontEnds[from] === to) return []
     return [`${from} imports the service ${to}: move the shared code to http or service-kit`]
   }

@@ -30,8 +30,9 @@ export function links(files: readonly SourceFile[], exists: (path: string) => bo
     if (!FOR_CONTRIBUTORS.test(path)) continue
     for (const { 1: name, index } of text.matchAll(SOURCE_FILE)) {
       const end = `/${name!.replace(/^(?:\.\.?\/)+/, '')}`
-      if (!/[A-Z]|^\./.test(end.slice(1)) && !paths.some((one) => one.endsWith(end)))
+      if (!/[A-Z]|^\./.test(end.slice(1)) && !paths.some((one) => one.endsWith(end))) {
         add(index, `there is no file ${name}`)
+      }
     }
   }
   return findings

@@ -14,8 +14,9 @@ import { payment } from '../src/payment.ts'
 
 const database = await openDatabase()
 const cluster = process.env.OTTLA_BROKERS ? null : await startKafka({ project: './ottla.yaml' })
-if (cluster)
+if (cluster) {
   Object.assign(process.env, { OTTLA_BROKERS: cluster.bootstrapServers, OTTLA_REGISTRY: cluster.registryUrl })
+}
 after(async () => {
   await cluster?.stop()
   await database.stop()

@@ -114,8 +114,9 @@ export function commandChecks(kafka: string, ottla: string): Record<string, () =
     for (const line of lines) {
       const [theirs, ours] = await Promise.all([printed(kafka, line), printed(ottla, line)])
       const command = typeof line === 'string' ? line : line[0]
-      if (ours.notServed) console.log(`       not served: ottla ${command}`)
-      else if (theirs.text !== ours.text) {
+      if (ours.notServed) {
+        console.log(`       not served: ottla ${command}`)
+      } else if (theirs.text !== ours.text) {
         different.push(`\n$ ottla ${command}\n--- Apache Kafka\n${theirs.text}--- Ottla\n${ours.text}`)
       }
     }

@@ -5,7 +5,9 @@ import { kcat, type Server, type ServerCheck } from './server.ts'
 
 async function values(consumer: Consumer, count: number): Promise<string[]> {
   const seen: string[] = []
-  for await (const { value } of consumer) if (seen.push(String(value)) === count) break
+  for await (const { value } of consumer) {
+    if (seen.push(String(value)) === count) break
+  }
   return seen
 }
 

@@ -44,8 +44,9 @@ export async function followChangedTables(
   await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
   try {
     for (const [kind, server] of Object.entries(servers)) {
-      for (const metadata of ['MINIMAL', 'FULL'])
+      for (const metadata of ['MINIMAL', 'FULL']) {
         await follow(`${kind}_${metadata.toLowerCase()}`, server, metadata, worker, kafka)
+      }
     }
   } finally {
     await worker.kill()
@@ -91,8 +92,9 @@ async function follow(
     )
   const expectRows = async (connector: string, table: string, all: readonly unknown[]): Promise<void> => {
     const got = await rows(`${connector}.${name}.${table}`, all.length)
-    if (!isDeepStrictEqual(got, all))
+    if (!isDeepStrictEqual(got, all)) {
       throw new Error(`${connector}: ${JSON.stringify(got)} instead of ${JSON.stringify(all)}\n${worker.output()}`)
+    }
   }
   await expectRows(kept, 'hen', wanted)
   const pairs = [

@@ -136,7 +136,9 @@ export async function copyTables(postgres: Postgres, mariaDb: MariaDb, bootstrap
       }
     }
     for (const copy of copies) await (round === KILLS ? isEqual(copy, worker) : hasNewRows(copy, worker, round))
-    for (const [at, { from }] of copies.entries()) if (from === 'stock') await hasEndedSnapshot(`source-${at}`, worker)
+    for (const [at, { from }] of copies.entries()) {
+      if (from === 'stock') await hasEndedSnapshot(`source-${at}`, worker)
+    }
     if (worker.output().includes(PASSWORD)) throw new Error('the worker has logged the password')
     await (round === KILLS ? worker.stop() : worker.kill())
   }

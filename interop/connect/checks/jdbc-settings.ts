@@ -103,8 +103,9 @@ export async function jdbcSettings(
     await until(`${to} is equal to ${from}`, LIMIT_MS, look, worker.output)
   }
   try {
-    for (const [name, config] of Object.entries(connectorsOf(postgres, mariaDb)))
+    for (const [name, config] of Object.entries(connectorsOf(postgres, mariaDb))) {
       await createConnector(worker, name, config)
+    }
     await same(postgres, 'north.calls', 'south.calls', `id, date_trunc('milliseconds', at), zoned, price, count`)
     await same(mariaDb, 'calls', 'calls_copy')
     const midnight = { id: 1, at: Date.UTC(2024, 0, 1), zoned: Date.UTC(2024, 0, 1) }

@@ -69,8 +69,9 @@ export async function runPipeline(
       if (round === KILLS) break
       await hasNewOrders(pipeline, workers)
       await Promise.all(workers.map((worker) => pause(random.between(0, LONGEST_LIFE_MS)).then(worker.kill)))
-      if (outputOf(workers.slice(kind === 'ottla' ? 0 : 1)).includes(PASSWORD))
+      if (outputOf(workers.slice(kind === 'ottla' ? 0 : 1)).includes(PASSWORD)) {
         throw new Error('a worker has logged the password')
+      }
     }
     ended.abort()
     await changing

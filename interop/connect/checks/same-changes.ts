@@ -88,7 +88,9 @@ export async function sameChanges(
       (await sql(followers)) === String(KINDS.length) ? true : undefined
     await until(`both connectors follow ${name}`, LIMIT_MS, look, output)
   }
-  for (const { sql, changes } of databases) for (const change of changes) await sql(`BEGIN; ${change}; COMMIT`)
+  for (const { sql, changes } of databases) {
+    for (const change of changes) await sql(`BEGIN; ${change}; COMMIT`)
+  }
   await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
   const differences: string[] = []
   for (const table of databases.flatMap(({ tables }) => tables)) {

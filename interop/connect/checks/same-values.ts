@@ -69,8 +69,9 @@ async function whileRunning(
     for (const worker of workers) {
       const [, all] = await worker.ask('GET', '/connectors?expand=status')
       const failed = Object.values(all as Fields).find((one) => JSON.stringify(one).includes('"FAILED"'))
-      if (failed !== undefined)
+      if (failed !== undefined) {
         throw new Error(JSON.stringify(failed).replaceAll(/((?:\\n\\tat [^\\]*){3})(?:\\n\\tat [^\\]*)+/g, '$1'))
+      }
     }
     return (await isDone()) ? true : undefined
   })

@@ -43,8 +43,9 @@ export async function markTransactions(page: Page, bootstrap: string): Promise<v
   }
   for (const start of ['oldest', '']) {
     await page.goto(`/topics/transfers?start=${start}`)
-    for (const text of [/outer Aborted/, /inner Aborted/, /paid amount/, /waiting Pending/, /plain amount/])
+    for (const text of [/outer Aborted/, /inner Aborted/, /paid amount/, /waiting Pending/, /plain amount/]) {
       await row(text)
+    }
   }
   await checkAccess(page, 'records of transactions')
   await page.getByRole('link', { name: 'Only committed' }).click()

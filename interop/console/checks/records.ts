@@ -40,8 +40,9 @@ export async function writeAndFind(page: Page): Promise<void> {
   await page.getByText('A copy of record').waitFor()
   await page.getByRole('button', { name: 'Write', exact: true }).click()
   await page.getByText('Written to').waitFor()
-  if ((await page.evaluate<string>('document.title')) === 'broken')
+  if ((await page.evaluate<string>('document.title')) === 'broken') {
     throw new Error('a value of a record was taken for HTML')
+  }
 }
 
 /** A start that needs a value asks for it, and shows no error meanwhile. */

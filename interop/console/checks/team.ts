@@ -93,8 +93,9 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     await colleague.goto('/topics/invoices-dlq/failures')
     await colleague.getByText('0 dead letters pending').waitFor()
     await colleague.getByRole('button', { name: 'Redrive all' }).click()
-    if (await colleague.getByLabel('Delete the records from this topic').isChecked())
+    if (await colleague.getByLabel('Delete the records from this topic').isChecked()) {
       throw new Error('deleting is the default')
+    }
     await colleague.goto('about:blank')
     await page.goto(`/topics/printers.retry.0?filter=${encodeURIComponent("_value = 'a'")}`)
     await page.getByText('1 match').waitFor()

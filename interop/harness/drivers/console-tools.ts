@@ -91,7 +91,9 @@ export class ConsoleTools implements Driver {
       const rows = await this.#describe(group, [])
       const offsets: Record<string, number> = {}
       // GROUP TOPIC PARTITION CURRENT-OFFSET ...
-      for (const row of rows) if (row[1] === topic && row[3] !== '-') offsets[row[2] ?? ''] = Number(row[3])
+      for (const row of rows) {
+        if (row[1] === topic && row[3] !== '-') offsets[row[2] ?? ''] = Number(row[3])
+      }
       return { offsets }
     },
     listGroups: async () => ({ groups: lines(await this.#tool('listGroups', GROUPS, ['--list'])) }),

@@ -46,8 +46,9 @@ export class Kubernetes {
     this.#spawn(binary('kube-apiserver'), API_SERVER_ARGS)
     await this.#execute('ctr', ['--namespace=k8s.io', 'images', 'import', images])
     await this.#awaitSuccess('get --raw /readyz')
-    for (const [name, args] of Object.entries(componentArgs(dir)))
+    for (const [name, args] of Object.entries(componentArgs(dir))) {
       this.#spawn(binary(name), ['--kubeconfig=kubeconfig', ...args])
+    }
     this.#spawn(binary('kubectl'), ['proxy'])
     const items = Array.from({ length: VOLUME_COUNT }, (_, index) => localVolume(dir, `volume-${index}`))
     await this.kubectl('create --filename -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
@@ -98,10 +99,11 @@ export class Kubernetes {
   }
 
   async printLogs(): Promise<void> {
-    for (const { name, state } of await this.pods())
+    for (const { name, state } of await this.pods()) {
       console.log(
         `${name} is ${state}:\n${await this.kubectl(`logs ${name} --all-containers --tail=30`).catch(String)}`,
       )
+    }
   }
 
   #spawn(program: string, args: readonly string[]): void {

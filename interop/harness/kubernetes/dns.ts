@@ -37,8 +37,9 @@ async function readHosts(): Promise<string> {
     for (const { metadata, spec, subsets = [] } of items) {
       const domain = `${metadata.name}.${metadata.namespace}.svc.cluster.local`
       if (spec !== undefined && spec.clusterIP !== 'None') hosts += `${spec.clusterIP} ${domain}\n`
-      for (const { ip, hostname } of subsets.flatMap(({ addresses = [] }) => addresses))
+      for (const { ip, hostname } of subsets.flatMap(({ addresses = [] }) => addresses)) {
         if (hostname !== undefined) hosts += `${ip} ${hostname}.${domain}\n`
+      }
     }
   }
   return hosts

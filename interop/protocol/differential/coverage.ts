@@ -40,8 +40,12 @@ function noteInside(paths: Map<string, Set<string>>, path: string, value: Plain)
     values.add(shown(value))
   }
   if (Array.isArray(value)) {
-    for (const item of value) if (typeof item === 'object') noteFields(paths, path, item)
-  } else noteFields(paths, path, value)
+    for (const item of value) {
+      if (typeof item === 'object') noteFields(paths, path, item)
+    }
+  } else {
+    noteFields(paths, path, value)
+  }
 }
 
 function noteFields(paths: Map<string, Set<string>>, path: string, value: Plain): void {

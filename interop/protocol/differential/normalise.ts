@@ -92,7 +92,9 @@ function text(value: string, names: Names): string {
   if (known !== undefined) return known
   let out = value.replaceAll(RANDOM, '<random>').replaceAll(WINDOW, 'should be within <window>')
   for (const [place, name] of names.places) out = out.replaceAll(place, `<${name}>`)
-  for (const [id, name] of names.known) if (out.includes(id)) out = out.replaceAll(id, name)
+  for (const [id, name] of names.known) {
+    if (out.includes(id)) out = out.replaceAll(id, name)
+  }
   return out
 }
 

@@ -41,8 +41,9 @@ const LOGIN_REFUSED =
   /SaslAuthenticationException|SslAuthenticationException|SASL.AUTHENTICATION.(FAILED|error)|KafkaJSSASLAuthenticationError|invalid_token|unexpected data in oauth response|bad.certificate|certificate.required/i
 
 function outcomeOf(line: string): string {
-  if (/TopicAuthorizationException|TOPIC_AUTHORIZATION_FAILED|Topic authorization failed/.test(line))
+  if (/TopicAuthorizationException|TOPIC_AUTHORIZATION_FAILED|Topic authorization failed/.test(line)) {
     return 'topic refused'
+  }
   return LOGIN_REFUSED.test(line) ? 'login refused' : line
 }
 

@@ -54,7 +54,9 @@ async function serve(client: Socket, { brokerPort, apis, accepts }: Front): Prom
     } else if (apiKey === SASL_AUTHENTICATE) {
       isAuthenticated = accepts(mechanism, body.toString('utf8', 4))
       respond(isAuthenticated ? 0 : SASL_AUTHENTICATION_FAILED, -1, 0, 0)
-    } else throw new Error('a request before authentication')
+    } else {
+      throw new Error('a request before authentication')
+    }
   }
   const broker = connect(brokerPort, '127.0.0.1').on('error', () => client.destroy())
   client.on('close', () => broker.destroy())

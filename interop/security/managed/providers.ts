@@ -38,7 +38,9 @@ export async function startProviders(): Promise<Providers> {
   await writeCredentials(dir)
   const tls = { key: readFileSync(join(dir, 'public.key')), cert: readFileSync(join(dir, 'public.cert')) }
   const issuer = await startIdentityProvider(tls)
-  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
+  for (const name of Object.keys(process.env)) {
+    if (name.startsWith('AWS_')) delete process.env[name]
+  }
   Object.assign(process.env, {
     JAVA_TOOL_OPTIONS: `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${issuer.jwksUrl}`,
     NODE_EXTRA_CA_CERTS: join(dir, 'public.cert'),

@@ -9,8 +9,9 @@ const NUMBER = /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i
 /** Doubles have a tolerance. All other numbers must agree in every significant digit. */
 function isSameNumber(expected: string, actual: string, type: SqlType | undefined): boolean {
   if (!NUMBER.test(expected) || !NUMBER.test(actual)) return false
-  if (type?.kind === 'DOUBLE')
+  if (type?.kind === 'DOUBLE') {
     return Math.abs(Number(expected) - Number(actual)) <= Math.max(1e-6, Math.abs(Number(expected)) * 1e-12)
+  }
   const digits = (text: string): string => text.replaceAll(/e.*|\D/gi, '').replaceAll(/^0+|0+$/g, '')
   return Number(expected) === Number(actual) && digits(expected) === digits(actual)
 }

@@ -20,8 +20,9 @@ export async function createTopics({ statements, topics = [] }: Case, { kafka }:
   for (const { name, partitions } of topics) {
     if (partitions !== undefined || counts.has(name) || !setsPartitions) counts.set(name, numberOf(partitions ?? 1))
   }
-  if (counts.size > 0)
+  if (counts.size > 0) {
     await kafka.admin().topics.create(Array.from(counts, ([name, partitions]) => ({ name, partitions })))
+  }
 }
 
 /** Resolves to the statements of the case, with the ids that the registry has assigned. */
@@ -29,8 +30,9 @@ export async function registerSchemas({ statements, topics = [] }: Case, { regis
   // A case without explicit ids relies on the numbering of ksqlDB's mock registry, and means the schema of its topic.
   const ids = new Map<string, number | null>()
   for (const topic of topics) {
-    for (const part of ['key', 'value'] as const)
+    for (const part of ['key', 'value'] as const) {
       ids.set(textOf(topic[`${part}SchemaId`] ?? `${topic.name}-${part}`), await registerPart(topic, part, registry))
+    }
   }
   return statements.map((statement) => {
     const topic = (TOPIC_PROPERTY.exec(statement) ?? /create \w+ (\w+)/i.exec(statement))?.[1]

@@ -45,8 +45,9 @@ export async function encodeRecord(
   const value = await encode(record.value ?? null, layoutOf(source, 'value'), registry)
   const bounds = !window ? [] : /session/i.test(window.type) ? [window.end, window.start] : [window.start]
   const headers: Record<string, (Buffer | null)[]> = {}
-  for (const { KEY, VALUE } of record.headers ?? [])
-    (headers[KEY] ??= []).push(VALUE === null ? null : Buffer.from(VALUE, 'base64'))
+  for (const { KEY, VALUE } of record.headers ?? []) {
+    ;(headers[KEY] ??= []).push(VALUE === null ? null : Buffer.from(VALUE, 'base64'))
+  }
   const key = inner && Buffer.concat([inner, ...bounds.map(int64)])
   return { topic, key, value, timestamp: numberOf(timestamp), headers }
 }
@@ -108,11 +109,12 @@ async function encodeWithSchema(value: Json, layout: Layout, registry: RegistryC
     .catch(() => register(registry, subject, { schemaType: SCHEMA_TYPES[format], schema: schemaFor(type, layout) }))
   const known = await registry.byId(id)
   if (known.schemaType === 'JSON') return Buffer.concat([prefix({ id }, null), Buffer.from(JSON.stringify(value))])
-  if (isAvro(known.schema))
+  if (isAvro(known.schema)) {
     return Buffer.concat([
       prefix({ id }, null),
       encodeValue({ known, message: null }, toAvro(value, known.schema.type)),
     ])
+  }
   const schema = known.schema as ProtobufSchema
   const named = schema.parsed.file.messageType.findIndex(({ name }) => name === schemaName?.split('.').at(-1))
   const index = Math.max(0, named)
@@ -134,8 +136,9 @@ async function decode(data: Buffer | null, layout: Layout, registry: RegistryCli
   if (format === 'JSON') return parseExact(data.toString()) as Json
   if (format === 'JSON_SR') return parseExact(data.subarray(5).toString()) as Json
   if (format === 'KAFKA') return toJson(decodePrimitive(data, layout.type))
-  if (format === 'AVRO' || format === 'PROTOBUF')
+  if (format === 'AVRO' || format === 'PROTOBUF') {
     return decodeWithSchema(framed(detectSchema(data, null)!, await registry.byId(data.readInt32BE(1))), layout)
+  }
   if (format !== 'PROTOBUF_NOSR') return data.toString()
   const schema = implicitSchema(layout)
   const message = schema.parsed.file.messageType[0]!

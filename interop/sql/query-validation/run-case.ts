@@ -65,8 +65,9 @@ function isRefusal(error: unknown): error is SqlError | SchemaError {
 async function execute(scripts: readonly string[], environment: Environment): Promise<Catalog> {
   let catalog = Catalog.EMPTY
   for (const statement of scripts.flatMap((script) => [...parseScript(script)])) {
-    if (statement.type === 'insert values') await insertValues(statement, catalog, environment)
-    else {
+    if (statement.type === 'insert values') {
+      await insertValues(statement, catalog, environment)
+    } else {
       const command = await commandOf(statement as Change, catalog, environment)
       if (command !== null) catalog = catalog.with(command)
     }
@@ -100,7 +101,9 @@ async function verify(
   let minor: Verdict | null = null
   const expectedByTopic = Map.groupBy(outputs, (output) => output.topic)
   // A case may omit intermediate topics, but one that lists no output at all expects none.
-  if (outputs.length === 0) for (const { sink } of catalog.queries.values()) expectedByTopic.set(sink.topic, [])
+  if (outputs.length === 0) {
+    for (const { sink } of catalog.queries.values()) expectedByTopic.set(sink.topic, [])
+  }
   for (const [topic, expected] of expectedByTopic) {
     // ksqlDB's repartition and changelog topics have no counterpart.
     if (topic.startsWith('_confluent-ksql-')) continue

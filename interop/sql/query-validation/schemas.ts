@@ -34,8 +34,9 @@ function avroSchema(type: SqlType, name: string): unknown {
   }
   if (type.kind === 'MAP') return { type: 'map', values: nullable(type.item) }
   if (type.kind === 'ARRAY') return { type: 'array', items: nullable(type.item) }
-  if (type.kind === 'DECIMAL')
+  if (type.kind === 'DECIMAL') {
     return { type: 'bytes', logicalType: 'decimal', precision: type.precision, scale: type.scale }
+  }
   return AVRO_TYPES[type.kind] ?? type.kind.toLowerCase()
 }
 

@@ -30,8 +30,9 @@ export function toAvro(value: Json, type: Avro): unknown {
     return toAvro(value, branches[0]!)
   }
   const object = value as JsonObject
-  if (type.kind === 'record')
+  if (type.kind === 'record') {
     return Object.fromEntries(type.fields.map((field) => [field.name, toAvro(fieldOf(object, field.name), field.type)]))
+  }
   if (type.kind === 'map') return mapValues(object, (item) => toAvro(item, type.values))
   if (type.kind === 'array') return itemsOf(value).map((item) => toAvro(item, type.items))
   if (type.props['logicalType'] !== 'decimal') return toScalar(value, type.kind)
@@ -74,8 +75,9 @@ function toWellKnownType(value: Json, typeName: string): object | null {
 
 export function toJson(value: unknown): Json {
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
-  if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal)
+  if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal) {
     return new JsonNumber(String(value))
+  }
   if (Buffer.isBuffer(value)) return value.toString('base64')
   if (Array.isArray(value)) return value.map(toJson)
   return isObject(value) ? mapValues(value, toJson) : (value as Json)

@@ -101,8 +101,9 @@ export class ClusterNode {
 
   async stop(mayFail = false): Promise<void> {
     const status = await stopChild(this.#child!, PROGRESS_TIMEOUT_MS)
-    if (status !== 0 && !mayFail)
+    if (status !== 0 && !mayFail) {
       throw new Violation('unexpected exit', `node ${this.id} ended a clean stop with ${status}`)
+    }
   }
 
   /** Resolves to the files that only a strict power cut removes. */

@@ -28,8 +28,9 @@ function parseSeeds(text: string): number[] {
 
 function printCounts(title: string, names: readonly string[]): void {
   console.log(`${title}:`)
-  for (const [name, group] of Map.groupBy(names.toSorted(), String))
+  for (const [name, group] of Map.groupBy(names.toSorted(), String)) {
     console.log(`${String(group.length).padStart(6)} ${name}`)
+  }
 }
 
 const { values } = parseArgs({

@@ -84,8 +84,9 @@ export class Operator {
 
   async #checkHealth(): Promise<Problem[]> {
     const { code, stdout, stderr } = await this.#run(['cluster', 'health', '--output', 'json'])
-    if (code !== 0 && code !== UNHEALTHY_EXIT_CODE)
+    if (code !== 0 && code !== UNHEALTHY_EXIT_CODE) {
       return [{ subject: 'cluster', problem: 'unreachable', details: stderr }]
+    }
     return code === 0 ? [] : (JSON.parse(stdout) as Problem[])
   }
 
@@ -99,15 +100,17 @@ export class Operator {
     }
     for (const { problem, details } of problems) {
       if (problem !== 'hanging transaction') continue
-      if (this.#damagedNode === null || this.#nodes.length > 1)
+      if (this.#damagedNode === null || this.#nodes.length > 1) {
         throw new Violation('wrong data', `${problem}: ${details}`)
+      }
       await this.#remedy([.../`ottla ([^`]+)`/.exec(details)![1]!.split(' '), '--yes'])
     }
     if (this.hasRecoveredQuorum) {
       if (!this.#nodes.every((node) => node.isReady)) return
       for (const node of this.#nodes) await this.#treatNode(node, problems)
-      if (problems.some(({ problem }) => problem === 'no leader'))
+      if (problems.some(({ problem }) => problem === 'no leader')) {
         await this.#remedy(['cluster', 'elect-unclean', '--yes'])
+      }
     } else if (this.#damagedNode !== null) {
       await this.#treatNode(this.#damagedNode, problems)
     }
@@ -219,8 +222,9 @@ export class Operator {
     if (code !== 0 && args[0] === 'storage') throw new Violation('no way forward', `${name} failed: ${stderr.trim()}`)
     this.remedies.push(name)
     for (const [, command] of stdout.matchAll(/undo: ottla (.+)/g)) this.#undoCommands.push(command!.split(' '))
-    if (this.remedies.filter((remedy) => remedy === name).length > MAX_REPETITIONS)
+    if (this.remedies.filter((remedy) => remedy === name).length > MAX_REPETITIONS) {
       throw new Violation('no way forward', `${name} does not help. ${stderr.trim()}`)
+    }
     this.#deadline = Date.now() + PROGRESS_TIMEOUT_MS
   }
 

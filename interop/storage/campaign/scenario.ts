@@ -76,8 +76,9 @@ export class Scenario {
   async #awaitHealth(probe: () => Promise<unknown>): Promise<void> {
     const operator = new Operator(this.#options.build, this.#nodes, null)
     await operator.restore(probe)
-    if (operator.reports.length > 0)
+    if (operator.reports.length > 0) {
       throw new Violation('false alarm', `data loss was reported for ${operator.reports[0]!.partition}`)
+    }
     await this.#workload.proveWritable()
   }
 

@@ -132,8 +132,9 @@ export class Workload {
   async readContents(): Promise<Contents> {
     const partitions = await this.#client.partitions()
     const degraded = partitions.find(({ leader, isr }) => leader < 0 || isr.length < this.#addresses.size)
-    if (degraded !== undefined)
+    if (degraded !== undefined) {
       throw new Error(`${degraded.name} has leader ${degraded.leader} and ISR [${degraded.isr.join()}]`)
+    }
     const counters = new Map([
       [OFFSETS, await this.#committedOffset()],
       [METADATA, await this.#configValue()],

@@ -273,8 +273,9 @@ function same(want: unknown, got: unknown, what: string): void {
     }
     const left = a as Record<string, unknown>
     const right = b as Record<string, unknown>
-    for (const key of new Set([...Object.keys(left), ...Object.keys(right)]))
+    for (const key of new Set([...Object.keys(left), ...Object.keys(right)])) {
       walk(left[key], right[key], `${path}/${key}`)
+    }
   }
   walk(want, got, '')
   throw new Error(`${what}:\n    ${found.join('\n    ')}`)

@@ -83,7 +83,9 @@ async function prepare(dir: string, port: number): Promise<void> {
   await autoTopic(target.bootstrap, TOPIC)
   await target.stop()
   const partition = join(logs, `${TOPIC}-0`)
-  for (const name of readdirSync(partition)) if (name !== 'partition.metadata') rmSync(join(partition, name))
+  for (const name of readdirSync(partition)) {
+    if (name !== 'partition.metadata') rmSync(join(partition, name))
+  }
   for (const [base, bytes] of segments()) writeFileSync(join(partition, `${String(base).padStart(20, '0')}.log`), bytes)
   rmSync(join(logs, '.kafka_cleanshutdown'))
   for (const name of ['recovery-point', 'log-start', 'replication']) rmSync(join(logs, `${name}-offset-checkpoint`))
@@ -183,8 +185,9 @@ function left(logs: string): Record<string, string> {
   const files: Record<string, string> = {}
   for (const name of readdirSync(partition).sort()) {
     // Leave out newly written batches, because their timestamps differ.
-    if (/\.(index|timeindex|log)$|leader-epoch/.test(name))
+    if (/\.(index|timeindex|log)$|leader-epoch/.test(name)) {
       files[name] = readFileSync(join(partition, name)).toString('hex').slice(0, 4_000)
+    }
   }
   return files
 }
@@ -221,7 +224,8 @@ export async function oldSegments(version: KafkaVersion = '4.4.0'): Promise<void
   const shown = differing
     .slice(0, 12)
     .map((what) => `${what}: ${JSON.stringify(ours[what])} instead of ${JSON.stringify(theirs[what])}`)
-  if (shown.length > 0)
+  if (shown.length > 0) {
     throw new Error(`${differing.length} differ on segments of before 0.11:\n    ${shown.join('\n    ')}`)
+  }
   rmSync(dir, { recursive: true, force: true })
 }

@@ -100,8 +100,9 @@ export function same(want: unknown, got: unknown, what: string): void {
       return
     }
     const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>]
-    for (const key of new Set([...Object.keys(left), ...Object.keys(right)]))
+    for (const key of new Set([...Object.keys(left), ...Object.keys(right)])) {
       walk(left[key], right[key], `${path}/${key}`)
+    }
   }
   walk(want, got, '')
   assert.equal(found.length, 0, `${what}:\n    ${found.join('\n    ')}`)

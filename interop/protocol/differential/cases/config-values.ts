@@ -182,8 +182,9 @@ export const groupConfigValues: Conversation = {
   name: 'group-config-values',
   talk: async (talk) => {
     for (const key of [...(await keysOf(talk, GROUP, 'cv-group')), 'no.such']) {
-      for (const value of new Set(VALUES))
+      for (const value of new Set(VALUES)) {
         await change(talk, `group ${key}=${value}`, [GROUP, 'cv-group'], [[key, SET, value]])
+      }
     }
     const metrics: readonly (readonly [string, string])[] = [
       ['interval.ms', '5000'],

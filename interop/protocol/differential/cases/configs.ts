@@ -27,8 +27,9 @@ export const describeConfigs: Conversation = {
       }
       await ask('topic', TOPIC, 'dc')
       await ask('topic with synonyms', TOPIC, 'dc', null, { includeSynonyms: true })
-      if (version >= 3)
+      if (version >= 3) {
         await ask('topic with documentation', TOPIC, 'dc', ['retention.ms'], { includeDocumentation: true })
+      }
       await ask('two keys', TOPIC, 'dc', ['retention.ms', 'segment.ms'])
       await ask('unknown key', TOPIC, 'dc', ['no.such'])
       await ask('no keys', TOPIC, 'dc', [])

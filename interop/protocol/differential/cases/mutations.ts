@@ -93,10 +93,13 @@ class Variations {
   *#field(field: Field, good: Plain | undefined, path: string): Generator<Variation> {
     if (this.#base.values?.[path] === undefined && this.#has(field.nullable)) yield [`${path} null`, null]
     const { type } = field
-    if (type.kind === 'primitive') yield* this.#values(field, type.name, path)
-    else if (type.kind === 'struct') {
+    if (type.kind === 'primitive') {
+      yield* this.#values(field, type.name, path)
+    } else if (type.kind === 'struct') {
       if (good !== undefined && good !== null) yield* this.struct(type.struct.fields, good as Body, path)
-    } else yield* this.#array(field, type, good, path)
+    } else {
+      yield* this.#array(field, type, good, path)
+    }
   }
 
   *#array(
@@ -166,7 +169,9 @@ export function mutations(part: string, apis: readonly string[]): Conversation {
     name: `fields-${part}`,
     talk: async (talk) => {
       const { known, bases } = await prepare(talk, part)
-      for (const base of bases) if (apis.includes(base.api)) await mutate(talk, base, known)
+      for (const base of bases) {
+        if (apis.includes(base.api)) await mutate(talk, base, known)
+      }
     },
   }
 }

@@ -112,8 +112,9 @@ async function topologies(talk: Talk): Promise<void> {
       const body = joinBody(groupId, 'm', { topology: topology(subtopologies) })
       const response = await talk.ask('StreamsGroupHeartbeat', version, what, body)
       await talk.ask('StreamsGroupDescribe', version, what, { groupIds: [groupId], includeAuthorizedOperations: true })
-      if (response?.['errorCode'] === 0)
+      if (response?.['errorCode'] === 0) {
         await talk.quietly('StreamsGroupHeartbeat', version, { groupId, memberId: 'm', memberEpoch: -1 })
+      }
     }
   }
 }

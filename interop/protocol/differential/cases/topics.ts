@@ -105,8 +105,9 @@ export const createTopics: Conversation = {
       await ask('validate only of what exists', [topic('one')], { validateOnly: true })
       await ask('internal', [{ ...topic('x'), name: '__consumer_offsets' }])
       await ask('internal metadata', [{ ...topic('x'), name: '__cluster_metadata' }])
-      for (const name of ['one', 'three', 'default', 'as'])
+      for (const name of ['one', 'three', 'default', 'as']) {
         await talk.ready(`ct-${version}-${name}`, name === 'three' ? 3 : name === 'as' ? 2 : 1)
+      }
       const made = ['one', 'three', 'twice', 'default', 'as', 'vo', 'cn'].map((part) => ({
         name: `ct-${version}-${part}`,
       }))
@@ -176,7 +177,9 @@ export const deleteTopics: Conversation = {
         await ask('id twice', [], [other, other])
         await ask('name and its id', [`${name}-other`], [other])
         await ask('by id', [], [other])
-      } else await ask('other', [`${name}-other`])
+      } else {
+        await ask('other', [`${name}-other`])
+      }
       await ask('one and unknown', [name, 'dt-nowhere'])
       await ask('again', [name])
       await talk.metadataBarrier()

@@ -29,8 +29,9 @@ export async function run(...args: readonly string[]): Promise<Ran> {
     root.exitOverride()
     await root.parseAsync(['node', 'ottla', ...args])
   } catch (error) {
-    if ((error as Error).name === 'CommanderError') code = (error as { exitCode: number }).exitCode === 0 ? 0 : 2
-    else {
+    if ((error as Error).name === 'CommanderError') {
+      code = (error as { exitCode: number }).exitCode === 0 ? 0 : 2
+    } else {
       code = exitCodeOf(error)
       err += `ottla: ${errorText(error)}\n`
     }

@@ -179,8 +179,9 @@ it('keeps a key out of the spans of a producer if its serde encrypts it, or fail
     deserialize: String,
   }
   const producer = kafka.producer()
-  for (const text of ['public', 'refused', 'secret'])
+  for (const text of ['public', 'refused', 'secret']) {
     await producer.send(topic('keyed', { key, value: string() }), { key: text, value: 'v' }).catch(() => {})
+  }
   const keys = named('send keyed').map(({ attributes }) => attributes['messaging.kafka.message.key'])
   expect(keys).toEqual(['public', undefined, undefined])
 })

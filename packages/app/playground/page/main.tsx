@@ -10,7 +10,9 @@ const run = (program: ProgramName): void => postToWorker({ type: 'run', program,
 function begin(): void {
   reset()
   // Do not run edited code automatically, because it may be why the user reset.
-  for (const name of ['consumer', 'producer'] as const) if (codes[name] === EXAMPLES[name]) run(name)
+  for (const name of ['consumer', 'producer'] as const) {
+    if (codes[name] === EXAMPLES[name]) run(name)
+  }
 }
 
 function Program({ name, title }: { readonly name: ProgramName; readonly title: string }): VNode {

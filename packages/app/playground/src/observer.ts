@@ -41,10 +41,13 @@ export class Observer {
   poll(): Omit<Snapshot, 'programs'> {
     const { brokers } = this.#cluster
     const controller = brokers.find(({ node }) => node?.isActiveController === true)?.id ?? null
-    if (controller !== this.#controller)
+    if (controller !== this.#controller) {
       this.note(controller === null ? 'No controller is active' : `Broker ${controller} is the active controller`)
+    }
     this.#controller = controller
-    for (const { node } of brokers) if (node !== null) this.#applyMetadata(node.metadataImage)
+    for (const { node } of brokers) {
+      if (node !== null) this.#applyMetadata(node.metadataImage)
+    }
     this.#committed.push(0)
     this.#committed.shift()
     return { brokers: brokers.map((one) => this.#viewOf(one)), events: this.#events, committed: this.#committed }
@@ -66,9 +69,12 @@ export class Observer {
     for (const [name, { leader, isr }] of this.#partitions) {
       const old = before.get(name)
       if (old === undefined) continue
-      if (old.leader !== leader)
+      if (old.leader !== leader) {
         this.note(leader < 0 ? `${name} has no leader` : `Broker ${leader} is the new leader of ${name}`)
-      for (const id of isr) if (!old.isr.includes(id)) joined.set(id, [...(joined.get(id) ?? []), name])
+      }
+      for (const id of isr) {
+        if (!old.isr.includes(id)) joined.set(id, [...(joined.get(id) ?? []), name])
+      }
     }
     for (const [id, names] of joined) this.note(`Broker ${id} is in sync again for ${names.join(', ')}`)
   }

@@ -65,10 +65,12 @@ export class Program implements ProgramView {
   }
 
   #module(name: string): object {
-    if (name === 'node:timers/promises')
+    if (name === 'node:timers/promises') {
       return { setTimeout: (ms: number) => new Promise<void>((resolve) => void this.#timer(resolve, ms, false)) }
-    if (name !== 'ottla/client')
+    }
+    if (name !== 'ottla/client') {
       throw new Error(`The playground has only ottla/client and node:timers/promises, not ${name}`)
+    }
     const logger: Logger = {
       log: (level, message) => (level === 'warn' || level === 'error' ? this.#print(true, message) : undefined),
       enabled: (level) => level === 'warn' || level === 'error',
@@ -104,7 +106,8 @@ export class Program implements ProgramView {
 }
 
 function textOf(value: unknown): string {
-  if (typeof value !== 'object' || value === null || value instanceof Error || Buffer.isBuffer(value))
+  if (typeof value !== 'object' || value === null || value instanceof Error || Buffer.isBuffer(value)) {
     return String(value)
+  }
   return JSON.stringify(value, (_, one: unknown) => (typeof one === 'bigint' ? String(one) : one))
 }

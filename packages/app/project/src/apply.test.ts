@@ -12,8 +12,9 @@ afterEach(() => {
 
 function fileWith(text: string, others: Record<string, string> = {}): string {
   const dir = scratchDir()
-  for (const [name, content] of Object.entries({ ...others, 'ottla.yaml': text }))
+  for (const [name, content] of Object.entries({ ...others, 'ottla.yaml': text })) {
     writeFileSync(join(dir, name), content)
+  }
   return join(dir, 'ottla.yaml')
 }
 

@@ -118,9 +118,11 @@ async function outage(disaster: Disaster, canary: Canary, options: DisasterOptio
   const lateStart = async (): Promise<void> => {
     // If the late broker has the only whole replica that the others may trust, they must wait for it. And one of
     // two replicas is not a majority: it has no other log to be compared with.
-    if (cluster.brokers.length > 2 && (disaster === 'outage' || lateBroker === damagedBroker))
+    if (cluster.brokers.length > 2 && (disaster === 'outage' || lateBroker === damagedBroker)) {
       await early.then(() => canary.assertAvailable(`without node ${lateBroker.id}`))
-    else await sleep(world.clock, random.float() * random.pick([0, 15_000]))
+    } else {
+      await sleep(world.clock, random.float() * random.pick([0, 15_000]))
+    }
     await restartNode(lateBroker)
   }
   await Promise.all([early, lateStart()])
@@ -183,8 +185,9 @@ function* batchesInWal(disk: SimDisk): Generator<FlushedBatch> {
     const bytes = disk.peekDurable(path)!
     for (const { markerId, chunks, length } of decodeWalFile(bytes, Number.parseInt(name, 10)).entries) {
       const partition = partitions.get(markerId)
-      if (partition !== undefined)
+      if (partition !== undefined) {
         yield { partition, path, position: chunks[0]!.byteOffset - bytes.byteOffset, size: length }
+      }
     }
   }
 }

@@ -21,8 +21,9 @@ export function leadershipOf(cluster: Cluster, image: MetadataImage, op: OpBody)
   for (const { host, running } of cluster.brokers) {
     const replica = running?.broker.replicas.get(topicId, partition)
     if (replica === undefined) continue
-    if (replica.leaderEpoch < leaderEpoch) staleBrokers.push(host)
-    else if (replica.isLeader) {
+    if (replica.leaderEpoch < leaderEpoch) {
+      staleBrokers.push(host)
+    } else if (replica.isLeader) {
       leader = host
       isHighWatermarkCurrent = replica.highWatermark >= replica.epochStartOffset
     }

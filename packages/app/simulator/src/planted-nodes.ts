@@ -123,8 +123,9 @@ export function trustsOtherLeaders({ broker }: KafkaNode): void {
     const end = typeof partition === 'number' || !partition.isLeader ? Infinity : partition.log!.endOffset
     const response = await commit(request, context)
     const errors = response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
-    if (typeof partition === 'number' || end === Infinity || !errors.includes(ErrorCode.NOT_COORDINATOR))
+    if (typeof partition === 'number' || end === Infinity || !errors.includes(ErrorCode.NOT_COORDINATOR)) {
       return response
+    }
     while (partition.highWatermark <= end) await sleep(broker.clock, 50)
     const topics = response.topics.map((topic) => ({
       ...topic,

@@ -62,8 +62,9 @@ export class CampaignStats {
     this.#starts += starts
     this.#traceEvents += traceEvents
     for (const [key, count] of counts) add(this.#counts, key, count)
-    for (const invariant of new Set(violations.map((violation) => violation.invariant)))
+    for (const invariant of new Set(violations.map((violation) => violation.invariant))) {
       add(this.#violationCounts, invariant, 1)
+    }
   }
 
   page(command: CommandLine): string {

@@ -64,7 +64,9 @@ export async function shrink(
     }
   }
   const shapes = Object.keys(SHAPES) as Shape[]
-  for (const cluster of shapes.slice(0, shapes.indexOf(smallest.cluster))) if (await accepts({ cluster })) break
+  for (const cluster of shapes.slice(0, shapes.indexOf(smallest.cluster))) {
+    if (await accepts({ cluster })) break
+  }
   await fewerOperations()
   for (const fault of smallest.faults) await accepts({ faults: smallest.faults.filter((kept) => kept !== fault) })
   while (smallest.clients > 1 && (await accepts({ clients: Math.ceil(smallest.clients / 2) })));

@@ -18,8 +18,9 @@ export function unfinished(history: History, { sent }: WorkOp): string[] {
   for (const { topicPartition, verdicts, outcome } of history.of('acknowledge')) {
     if (outcome === 'refused') continue
     for (const [offset, verdict] of verdicts) {
-      if (verdict === 'accept' || verdict === 'reject')
+      if (verdict === 'accept' || verdict === 'reject') {
         left.delete(values.get(`${topicPartition.partition}/${offset}`)!)
+      }
     }
   }
   return [...left]

@@ -47,8 +47,9 @@ describe.each([1, 3])('advance with %i brokers', (brokers) => {
       ['b', '2'],
       ['a', '3'],
       ['b', null],
-    ] as const)
+    ] as const) {
       await producer.send(orders, { key, value })
+    }
     await cluster.clock.advance('10s')
     expect(await valuesIn(cluster)).toEqual([])
     await cluster.clock.advance('1m')

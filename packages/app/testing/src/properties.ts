@@ -38,8 +38,9 @@ export class ClusterProperties {
       .map((one, at) => (at === 0 && port !== 0 ? one.replace(/\d+\s*$/, String(port)) : one))
       .filter((one) => !one.trim().startsWith('CONTROLLER:'))
     if (this.hasPeers) listeners.push(`${PEERS}://${hostOf(id)}:${PEERS_PORT}`)
-    if (isSingleBroker)
+    if (isSingleBroker) {
       listeners.push(`CONTROLLER://127.0.0.1:${port === CONTROLLER.port ? port + 1 : CONTROLLER.port}`)
+    }
     return this.#properties(port, {
       ...(isSingleBroker ? {} : { 'process.roles': 'broker', 'node.id': String(id) }),
       ...this.#config,
@@ -63,8 +64,9 @@ export class ClusterProperties {
     const config = { ...DEV_TIERING, ...given }
     const replicationFactor = Math.min(this.#brokers, MAX_REPLICAS)
     if (replicationFactor > 1) config['controller.quorum.bootstrap.servers'] = `${CONTROLLER.host}:${CONTROLLER.port}`
-    if (this.hasAuthorizer)
+    if (this.hasAuthorizer) {
       config['super.users'] = [INTERNAL_PRINCIPAL, ...(given['super.users']?.split(';') ?? [])].join(';')
+    }
     if (this.hasPeers) {
       const protocols = (given['listener.security.protocol.map'] ?? PROTOCOLS).split(',')
       const others = protocols.filter((one) => !one.trim().startsWith('CONTROLLER:'))

@@ -47,8 +47,9 @@ it('works with fake timers', async () => {
   await using cluster = await startKafka({ registry: true, topics: [orders] })
   await using kafka = new Kafka({ brokers: cluster.brokers, registry: cluster.registryUrl })
   await kafka.producer().send(orders, { value: { id: 1 } })
-  for (const path of ['subjects', 'config'])
+  for (const path of ['subjects', 'config']) {
     expect(await (await fetch(`${cluster.registryUrl}/${path}`)).json()).toBeDefined()
+  }
   const consumer = kafka.consumer({ groupId: 'g', topics: [orders], autoOffsetReset: 'earliest' })
   expect(await new Promise((resolve) => void consumer.run({ eachRecord: resolve }))).toMatchObject({ value: { id: 1 } })
 })

@@ -10,7 +10,9 @@ async function leaderOf(kafka: Kafka, topic: string): Promise<number> {
 async function valuesOf(kafka: Kafka, topic: string, count: number): Promise<string[]> {
   const values: string[] = []
   await using consumer = kafka.consumer({ topics: [topic], autoOffsetReset: 'earliest' })
-  for await (const { value } of consumer) if (values.push(String(value)) === count) break
+  for await (const { value } of consumer) {
+    if (values.push(String(value)) === count) break
+  }
   return values
 }
 

@@ -141,8 +141,9 @@ const TOPIC_FIELDS: OptionRules<TopicSpec & Topic<unknown, unknown>> = {
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
   assertOptions('startKafka', options, OPTIONS)
   const { brokers = 1, config = {}, port = 0, log, gateway, mqtt } = options
-  if (typeof gateway === 'object')
+  if (typeof gateway === 'object') {
     assertOptions('`gateway`', gateway, { allowedOrigins: option.arrayOf(option.string) })
+  }
   if (typeof mqtt === 'object') assertOptions('`mqtt`', mqtt, { routes: option.arrayOf(option.string) })
   if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use a positive integer`)
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
@@ -194,8 +195,9 @@ class Run {
       registry: registry || sql || project?.needsRegistry === true,
       connect: connect || (project?.connectors.length ?? 0) > 0,
     }
-    if (enabled.registry || enabled.connect || gateway !== false || mqtt !== false)
+    if (enabled.registry || enabled.connect || gateway !== false || mqtt !== false) {
       await (await this.loadServices()).start(enabled)
+    }
     if (project !== undefined) await this.#apply(project)
   }
 

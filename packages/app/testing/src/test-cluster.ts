@@ -84,7 +84,9 @@ export class TestCluster {
   async start(): Promise<void> {
     if (this.brokers.length > 1) await this.#startController()
     const starts = await Promise.allSettled(this.brokers.map(async (broker) => await broker.start()))
-    for (const one of starts) if (one.status === 'rejected') throw one.reason
+    for (const one of starts) {
+      if (one.status === 'rejected') throw one.reason
+    }
   }
 
   async stop(): Promise<void> {

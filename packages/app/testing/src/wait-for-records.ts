@@ -52,8 +52,9 @@ export async function waitForRecords<K, V>(
   const filtered = matching === read.length ? '' : ` that match \`where\`, of ${read.length} in the topic`
   const expected = `expected ${count} record${count === 1 ? '' : 's'} in "${name}" within ${msOf(timeout)} ms`
   const details = problem === null ? read.slice(-MAX_RECORDS_IN_ERROR).map(lineOf) : [problem]
-  if (problem === null && read.length > MAX_RECORDS_IN_ERROR)
+  if (problem === null && read.length > MAX_RECORDS_IN_ERROR) {
     details.unshift(`... ${read.length - MAX_RECORDS_IN_ERROR} earlier records`)
+  }
   throw new Error([`${expected}, but found ${matching}${filtered}`, ...details].join('\n  '))
 }
 

@@ -33,8 +33,9 @@ function bearerAuthenticator(options: OauthBearerOptions, world: ClientWorld): A
       lastAccepted = token.value
       return lifetimeMs
     } catch (error) {
-      if (error instanceof AuthenticationError && wasAccepted && (await fetchToken(options)).value !== token.value)
+      if (error instanceof AuthenticationError && wasAccepted && (await fetchToken(options)).value !== token.value) {
         throw new NetworkError('the OAuth token expired during authentication', 'EPROVIDER', error)
+      }
       throw error
     }
   }

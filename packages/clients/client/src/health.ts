@@ -72,8 +72,9 @@ export class HealthCheck {
     const engine = this.#engine
     const deadline = engine.deadline(timeoutMs)
     try {
-      if (engine.metadata.brokers.size === 0)
+      if (engine.metadata.brokers.size === 0) {
         await deadline.within(engine.refresh([]), () => engine.problem('Metadata'))
+      }
     } catch (error) {
       return { status: 'down', reason: (error as Error).message, brokers: [], consumers: this.#consumers() }
     }
@@ -110,8 +111,9 @@ function summarize(
   consumers: readonly ConsumerHealth[],
 ): Pick<Health, 'status' | 'reason'> {
   const unreachable = brokers.filter(({ isReachable }) => !isReachable)
-  if (unreachable.length === brokers.length)
+  if (unreachable.length === brokers.length) {
     return { status: 'down', reason: unreachable[0]?.reason ?? 'the cluster lists no brokers' }
+  }
   const failed = consumers.find(({ state }) => state === 'failed')
   if (failed !== undefined) return { status: 'down', reason: `a consumer has failed: ${failed.reason}` }
   if (unreachable.length > 0) return { status: 'degraded', reason: unreachable[0]!.reason }

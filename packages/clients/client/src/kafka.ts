@@ -65,8 +65,9 @@ export class Kafka {
     checkOptions('the client', options, CLIENT_OPTIONS)
     const { logger, tls = false, clientCertificate, sasl, world, registry, ...engineOptions } = options
     if (typeof tls === 'object') checkOptions('`tls`', tls, TLS_OPTIONS)
-    if (clientCertificate !== undefined && (tls === false || (tls !== true && tls.secureContext !== undefined)))
+    if (clientCertificate !== undefined && (tls === false || (tls !== true && tls.secureContext !== undefined))) {
       throw new KafkaError('INVALID_ARGUMENT', '`clientCertificate` needs `tls`, without a `secureContext`')
+    }
     if (sasl !== undefined) checkSaslOptions(sasl)
     const clientWorld = world ?? nodeWorld({ tls, clientCertificate, logger })
     const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, clientWorld) }
@@ -165,7 +166,9 @@ export class Kafka {
     const remaining = deadline === null ? {} : { timeoutMs: deadline.leftMs }
     const producers = await Promise.allSettled(Array.from(this.#producers, (producer) => producer.close(remaining)))
     this.engine.close()
-    for (const result of [...consumers, ...producers]) if (result.status === 'rejected') throw result.reason
+    for (const result of [...consumers, ...producers]) {
+      if (result.status === 'rejected') throw result.reason
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

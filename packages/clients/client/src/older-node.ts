@@ -20,8 +20,9 @@ export function registerZstd(load: () => InstalledZstd): void {
     compress: (bytes, level = 3) => asBuffer(zstd().compress(bytes, level)),
     decompress: (bytes, maxOutput) => {
       const output = asBuffer(zstd().decompress(bytes))
-      if (output.length > maxOutput)
+      if (output.length > maxOutput) {
         throw new CompressionError(`zstd: the decompressed data exceeds ${maxOutput} bytes`, true)
+      }
       return output
     },
   })

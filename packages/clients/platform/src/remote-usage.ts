@@ -74,12 +74,15 @@ export class RemoteUsage {
     this.#partitions.set(key, uploads)
     if (type === 'RemoteLogSegmentMetadataRecord' && record.remoteLogSegmentState === COPY_SEGMENT_STARTED) {
       const nextOffset = Number(record.endOffset) + 1
-      if (!uploads.segments.has(id))
+      if (!uploads.segments.has(id)) {
         uploads.segments.set(id, { size: record.segmentSizeInBytes, nextOffset, isFinished: false })
+      }
       uploads.attempt = { atMs: uploads.attempt?.atMs ?? Number(record.eventTimestampMs), nextOffset }
     } else if (record.remoteLogSegmentState === COPY_SEGMENT_FINISHED && uploads.segments.has(id)) {
       uploads.segments.get(id)!.isFinished = true
       uploads.attempt = null
-    } else uploads.segments.delete(id)
+    } else {
+      uploads.segments.delete(id)
+    }
   }
 }

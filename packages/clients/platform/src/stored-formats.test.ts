@@ -10,8 +10,9 @@ it('reads the catalog entries and backup notes of earlier versions', async () =>
   const [other] = await kafka.admin().topics.describe('other')
   const entry = { owner: 'checkout', description: '', tags: ['eu'] }
   const producer = kafka.producer()
-  for (const key of ['topic/orders', 'topic/deleted'])
+  for (const key of ['topic/orders', 'topic/deleted']) {
     await producer.send('_ottla_catalog', { key, value: JSON.stringify(entry) })
+  }
   await producer.send('_ottla_backups', { key: 's3://a', value: `{"atMs":1,"topics":["${orders!.id}"]}` })
   await producer.send('_ottla_backups', { key: 's3://b', value: '{"atMs":2,"topics":7}' })
 

@@ -36,8 +36,9 @@ function markLines(change: DiffLine['change'], lines: readonly string[]): DiffLi
 }
 
 function diffByLcs(oldLines: readonly string[], newLines: readonly string[]): DiffLine[] {
-  if (oldLines.length * newLines.length > MAX_PAIRS)
+  if (oldLines.length * newLines.length > MAX_PAIRS) {
     return [...markLines('removed', oldLines), ...markLines('added', newLines)]
+  }
   // common[i][j] is the length of the longest common subsequence of old[i..] and now[j..].
   const common = Array.from({ length: oldLines.length + 1 }, () => new Uint32Array(newLines.length + 1))
   for (let i = oldLines.length - 1; i >= 0; i--) {
@@ -51,9 +52,11 @@ function diffByLcs(oldLines: readonly string[], newLines: readonly string[]): Di
     if (i < oldLines.length && j < newLines.length && oldLines[i] === newLines[j]) {
       lines.push({ change: 'same', text: oldLines[i++]! })
       j++
-    } else if (i < oldLines.length && (j === newLines.length || common[i + 1]![j]! >= common[i]![j + 1]!))
+    } else if (i < oldLines.length && (j === newLines.length || common[i + 1]![j]! >= common[i]![j + 1]!)) {
       lines.push({ change: 'removed', text: oldLines[i++]! })
-    else lines.push({ change: 'added', text: newLines[j++]! })
+    } else {
+      lines.push({ change: 'added', text: newLines[j++]! })
+    }
   }
   return lines
 }

@@ -12,8 +12,9 @@ const locations = new WeakMap<SchemaError, SchemaErrorLocation>()
 
 /** Attributes an error to `parent[key]`, or to `parent` if `key` is null. The innermost attribution wins. */
 export function blame<E>(error: E, parent: unknown, key: string | null): E {
-  if (error instanceof SchemaError && !members.has(error) && typeof parent === 'object' && parent !== null)
+  if (error instanceof SchemaError && !members.has(error) && typeof parent === 'object' && parent !== null) {
     members.set(error, { parent, keys: key === null ? [] : [key] })
+  }
   return error
 }
 

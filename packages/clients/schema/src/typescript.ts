@@ -107,8 +107,9 @@ function jsonTypes(schema: JsonSchema, name: string): string {
     if (!isTyped(view)) return JSON_TYPES[view.kind] ?? 'unknown'
     if (view.kind === 'object') return `{ ${membersOf(view, text).join('; ')} }`
     const { items } = view.keywords
-    if (view.kind === 'array')
+    if (view.kind === 'array') {
       return items === undefined || Array.isArray(items) ? 'unknown[]' : listOf(text(view.inner(items)))
+    }
     return JSON_TYPES[view.kind] ?? view.kind
   }
   const { view } = schema

@@ -31,11 +31,12 @@ it.each([
 ])('admits a user at a new address during $attack', async ({ guessers, name }) => {
   const { clock, logIn, guessForever } = setUp()
   let serial = 0
-  for (let n = 0; n < guessers; n++)
+  for (let n = 0; n < guessers; n++) {
     void guessForever(
       () => name(serial++),
       () => `10.0.0.${n % 20}`,
     )
+  }
   await clock.runFor(120_000)
   for (let n = 0; n < 5; n++) expect(await clock.drive(logIn('shop', 'secret', `10.1.0.${n}`))).toBe(true)
 })
@@ -44,11 +45,12 @@ it('admits a user at a known address, even if every guess comes from a new one',
   const { clock, logIn, guessForever } = setUp()
   await clock.drive(logIn('shop', 'secret', 'home'))
   let serial = 0
-  for (let n = 0; n < 50; n++)
+  for (let n = 0; n < 50; n++) {
     void guessForever(
       () => 'shop',
       () => `2001:db8:${(serial++).toString(16)}::1`,
     )
+  }
   await clock.runFor(120_000)
   expect(await clock.drive(logIn('shop', 'secret', 'home'))).toBe(true)
 })

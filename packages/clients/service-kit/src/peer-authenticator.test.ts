@@ -59,6 +59,7 @@ it('accepts a signature only for its scope, and only with an attested key', asyn
   expect(await receiver.verifySignature(['/a'], genuine)).toBe(true)
   expect(await receiver.verifySignature(['/b'], genuine)).toBe(false)
   const key = genuine.split('.')[0]!
-  for (const forged of [foreign, `${key}.${foreign.split('.')[1]}`, key, ''])
+  for (const forged of [foreign, `${key}.${foreign.split('.')[1]}`, key, '']) {
     expect(await receiver.verifySignature(['/a'], forged)).toBe(false)
+  }
 })

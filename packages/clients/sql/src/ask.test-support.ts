@@ -50,7 +50,9 @@ async function run(
   })
   const topology = new LocalTopology(plan.builder.build())
   for (const [name, row] of records([...new Set(names)])) {
-    for (const [at, one] of [...names.entries()].toReversed()) if (one === name) await topology.process(at, row)
+    for (const [at, one] of [...names.entries()].toReversed()) {
+      if (one === name) await topology.process(at, row)
+    }
   }
   return { columns: plan.columns, changes, rows: plan.kind === 'table' ? table.rows() : changes, problems }
 }

@@ -52,7 +52,9 @@ async function loadInSteps(
     if (last === checkpoint) checkpoints.putSync(table.name, checkpoint)
     return true
   }
-  while (await root.transaction(step)) if (last === checkpoint) return true
+  while (await root.transaction(step)) {
+    if (last === checkpoint) return true
+  }
   return false
 }
 

@@ -128,13 +128,16 @@ export class StateDir {
     const batches = tables.flatMap(({ table, checkpoint }) =>
       table.isLoading ? [] : { table, checkpoint, batch: table.changes() },
     )
-    for (const { table } of tables) if (table.isLoading) await this.#spill(table)
+    for (const { table } of tables) {
+      if (table.isLoading) await this.#spill(table)
+    }
     if (batches.length === 0) return []
     const superseded: StateTable[] = []
     await this.#root.transaction(() => {
       for (const { table, checkpoint, batch } of batches) {
-        if (isSuperseded({ table, checkpoint }, batch.isCleared, this.checkpointOf(table.name))) superseded.push(table)
-        else {
+        if (isSuperseded({ table, checkpoint }, batch.isCleared, this.checkpointOf(table.name))) {
+          superseded.push(table)
+        } else {
           table.write(batch)
           void this.#checkpoints.put(table.name, checkpoint)
         }

@@ -143,7 +143,9 @@ export class StateTable {
   /** Drops buffered changes that are now persisted or superseded. */
   written({ isCleared, floor, values }: TableChanges): void {
     const later = new SortedMap<Value | null>()
-    for (const [id, value] of this.#changes.entries()) if (values.get(id) !== value) later.set(id, value)
+    for (const [id, value] of this.#changes.entries()) {
+      if (values.get(id) !== value) later.set(id, value)
+    }
     this.#changes = later
     this.#lastStoredId = null
     if (isCleared) this.#isCleared = false

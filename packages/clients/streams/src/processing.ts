@@ -79,8 +79,9 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
       },
       getStateStore: (store) => openProcessorStore(context, store, () => current),
       schedule: (intervalMs, type, punctuator) => {
-        if (!(intervalMs > 0))
+        if (!(intervalMs > 0)) {
           throw new StreamsError('INVALID_USAGE', `the timer interval must be greater than 0, but is ${intervalMs} ms`)
+        }
         return context.schedule(type, intervalMs, (timestamp) =>
           runSerially({ ...NO_RECORD, timestamp }, () => punctuator(timestamp)),
         )

@@ -159,7 +159,9 @@ export class TopologyRunner {
 
   /** @internal Lets versioned tables expire their history although the watermark stands still. */
   releaseHistory(): void {
-    for (const store of this.#task.stores.values()) if (store instanceof VersionedStore) store.releaseHistory()
+    for (const store of this.#task.stores.values()) {
+      if (store instanceof VersionedStore) store.releaseHistory()
+    }
   }
 
   /** Runs the wall-clock punctuators that are due. */
@@ -180,8 +182,9 @@ export class TopologyRunner {
   async #processQueued(recordsPerCommit: number): Promise<void> {
     for (let next = this.#takeOldest(); next !== undefined; next = this.#takeOldest()) {
       const global = this.#globals.get(next.topic)
-      if (global !== undefined) await global.apply([next])
-      else {
+      if (global !== undefined) {
+        await global.apply([next])
+      } else {
         this.#task.process(next)
         await (++this.#uncommitted < recordsPerCommit ? this.#task.finishCalls() : this.#commit())
       }

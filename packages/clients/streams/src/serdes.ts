@@ -36,7 +36,9 @@ export function writeLong(bytes: Buffer, at: number, value: number): void {
   if (Number.isSafeInteger(value)) {
     bytes.writeInt32BE(Math.floor(value / 2 ** 32), at)
     bytes.writeUInt32BE(value >>> 0, at + 4)
-  } else bytes.writeBigInt64BE(BigInt(value), at)
+  } else {
+    bytes.writeBigInt64BE(BigInt(value), at)
+  }
 }
 
 /** The serde of keys if the application does not choose one: strings. */

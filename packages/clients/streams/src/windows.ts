@@ -34,16 +34,18 @@ export class TimeWindows {
    * negative.
    */
   constructor({ sizeMs, advanceMs = sizeMs, graceMs = 0 }: TimeWindowsOptions) {
-    if (!(sizeMs > 0))
+    if (!(sizeMs > 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the size of a window is ${sizeMs} ms: it must be more than 0`)
+    }
     if (!(advanceMs > 0 && advanceMs <= sizeMs)) {
       throw new StreamsError(
         'INVALID_TOPOLOGY',
         `windows advance by ${advanceMs} ms: it must be more than 0, and at most their size of ${sizeMs} ms`,
       )
     }
-    if (!(graceMs >= 0))
+    if (!(graceMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the window grace period is ${graceMs} ms: it must not be negative`)
+    }
     this.sizeMs = sizeMs
     this.advanceMs = advanceMs
     this.graceMs = graceMs
@@ -67,8 +69,9 @@ export class UnlimitedWindows extends TimeWindows {
   /** Records before `startMs` do not count. It is in ms since the epoch. Default 0. */
   constructor({ startMs = 0 }: { readonly startMs?: number } = {}) {
     super({ sizeMs: Number.MAX_SAFE_INTEGER })
-    if (!(startMs >= 0))
+    if (!(startMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the start of a window is ${startMs} ms: it must not be negative`)
+    }
     this.startMs = startMs
   }
 
@@ -98,8 +101,9 @@ export class SlidingWindows {
         `the time difference of a window is ${timeDifferenceMs} ms: it must not be negative`,
       )
     }
-    if (!(graceMs >= 0))
+    if (!(graceMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the grace of a window is ${graceMs} ms: it must not be negative`)
+    }
     this.timeDifferenceMs = timeDifferenceMs
     this.graceMs = graceMs
   }
@@ -122,10 +126,12 @@ export class SessionWindows {
 
   /** Throws StreamsError if a time is negative. */
   constructor({ gapMs, graceMs = 0 }: SessionWindowsOptions) {
-    if (!(gapMs >= 0))
+    if (!(gapMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the gap between sessions is ${gapMs} ms: it must not be negative`)
-    if (!(graceMs >= 0))
+    }
+    if (!(graceMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the session grace period is ${graceMs} ms: it must not be negative`)
+    }
     this.gapMs = gapMs
     this.graceMs = graceMs
   }
@@ -150,10 +156,12 @@ export class JoinWindows {
 
   /** Throws StreamsError if `graceMs`, or the sum of `beforeMs` and `afterMs`, is negative. */
   constructor({ beforeMs, afterMs = beforeMs, graceMs = 0 }: JoinWindowsOptions) {
-    if (!(beforeMs + afterMs >= 0))
+    if (!(beforeMs + afterMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', 'the sum of `beforeMs` and `afterMs` must not be negative')
-    if (!(graceMs >= 0))
+    }
+    if (!(graceMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the grace of a join is ${graceMs} ms: it must not be negative`)
+    }
     this.beforeMs = beforeMs
     this.afterMs = afterMs
     this.graceMs = graceMs

@@ -75,7 +75,9 @@ export class Connection {
   async request(path: string, call: Call, mayRenew = true): Promise<Response> {
     const { query = [], body, signal } = call
     const url = new URL(String(this.#options.url).replace(/\/$/, '') + path, pageUrl()?.href)
-    for (const [name, value] of query) if (value !== undefined) url.searchParams.append(name, String(value))
+    for (const [name, value] of query) {
+      if (value !== undefined) url.searchParams.append(name, String(value))
+    }
     const headers = { ...call.headers, ...(await this.#authorization()) }
     const sent = body === undefined ? {} : { method: 'POST', body: stringify(body) }
     const type = body === undefined ? {} : { 'content-type': 'application/json' }

@@ -47,8 +47,9 @@ export function activationRecords(state: ControllerState, options: ControllerOpt
 }
 
 function emptyLogRecords(options: ControllerOptions): MetadataRecord[] {
-  if (options.bootstrapRecords.length === 0)
+  if (options.bootstrapRecords.length === 0) {
     throw new Error('the cluster has no metadata yet, and bootstrap.checkpoint is damaged')
+  }
   const levels = new Map<string, number>()
   for (const entry of options.bootstrapRecords) {
     if (entry.type === 'FeatureLevelRecord') levels.set(entry.record.name, entry.record.featureLevel)

@@ -75,7 +75,9 @@ export class BrokerFailureDetector implements MetadataPublisher {
 
   onMetadataUpdate(delta: MetadataDelta, { cluster }: MetadataImage): void {
     if (delta.cluster === null) return
-    for (const id of this.#watched.keys()) if (!cluster.brokers.has(id)) this.#watched.delete(id)
+    for (const id of this.#watched.keys()) {
+      if (!cluster.brokers.has(id)) this.#watched.delete(id)
+    }
     for (const { id, epoch } of cluster.aliveBrokers()) {
       if (id === this.#options.nodeId || this.#watched.get(id)?.epoch === epoch) continue
       const watched: WatchedBroker = { id, epoch, reachableListeners: new Set(), isCheckRunning: false }

@@ -150,7 +150,9 @@ export class BrokerControl {
     const records = this.#transitionRecords(broker, next)
     if (next === 'controlled shutdown') {
       if (session.shutdownOffset < 0) session.shutdownOffset = nextOffset + records.length - 1
-    } else session.shutdownOffset = -1
+    } else {
+      session.shutdownOffset = -1
+    }
     // The broker has stopped. If it starts again, it need not wait for the end of a session.
     if (next === 'shutdown') session.hasContact = false
     records.push(...this.#directoryChanges(broker, request))

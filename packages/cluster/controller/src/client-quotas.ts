@@ -89,8 +89,9 @@ function checkValue(definition: ConfigDefinition | undefined, key: string, value
   if (!Number.isFinite(value)) throw invalid(`Quota ${key} must be a finite number`)
   if (value <= 0) throw invalid(`Quota ${key} must be greater than 0`)
   if (definition.type === 'double') return
-  if (value > (definition.type === 'int' ? 2 ** 31 - 1 : 2 ** 63))
+  if (value > (definition.type === 'int' ? 2 ** 31 - 1 : 2 ** 63)) {
     throw invalid(`Proposed value for ${key} is too large`)
+  }
   if (Math.abs(value % 1) > 1e-6) throw invalid(`${key} cannot be a fractional value`)
 }
 

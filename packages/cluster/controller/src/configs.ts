@@ -150,8 +150,9 @@ export class ConfigControl {
     this.#checkMinIsr(type, name, changed)
     const all = new Map(current)
     for (const [key, value] of changed) {
-      if (value === null) all.delete(key)
-      else {
+      if (value === null) {
+        all.delete(key)
+      } else {
         checkLength(value)
         all.set(key, value)
       }
@@ -218,10 +219,15 @@ export class ConfigControl {
       if (type === ConfigResourceType.TOPIC) {
         validateTopicConfigs(configs)
         validateRemoteStorage(name, this.#state.configs(type, name), configs, this.resolver)
-      } else if (type === ConfigResourceType.GROUP) validateGroupConfigs(configs)
-      else if (type === ConfigResourceType.CLIENT_METRICS) validateClientMetricsConfigs(configs, invalidRequest)
+      } else if (type === ConfigResourceType.GROUP) {
+        validateGroupConfigs(configs)
+      } else if (type === ConfigResourceType.CLIENT_METRICS) {
+        validateClientMetricsConfigs(configs, invalidRequest)
+      }
       // A broker validates its other configs before forwarding them. Clients may also call a controller directly.
-      else validateDynamicSecurityConfigs(this.#state.configs(type, name), configs)
+      else {
+        validateDynamicSecurityConfigs(this.#state.configs(type, name), configs)
+      }
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       throw new ControllerError(ErrorCode.INVALID_CONFIG, error.message)

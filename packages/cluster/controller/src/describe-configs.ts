@@ -85,8 +85,9 @@ export async function describeConfigs(
     const error = hasUnknownType
       ? invalidRequest(errorInfo(ErrorCode.INVALID_REQUEST).text)
       : (denial(authorizationError(resource)) ?? validateResource(resource, node) ?? validateSize(responseBytes))
-    if (error !== null)
+    if (error !== null) {
       return createDescribeConfigsResponseDescribeConfigsResult({ ...error, resourceType, resourceName })
+    }
     const configs = selectKeys(describe(resource), configurationKeys)
     responseBytes += estimatedBytes(configs)
     return createDescribeConfigsResponseDescribeConfigsResult({ resourceType, resourceName, configs })

@@ -104,8 +104,9 @@ export class ElectionControl {
     }
     const isElectionUnneeded =
       type === PREFERRED ? partition.leader === partition.replicas[0] : partition.leader !== LEADER_NONE
-    if (isElectionUnneeded)
+    if (isElectionUnneeded) {
       return result(ErrorCode.ELECTION_NOT_NEEDED, 'Leader election not needed for topic partition.')
+    }
     const record =
       type === PREFERRED
         ? this.#partitions.change(topic, partitionId, { election: 'preferred' })

@@ -61,8 +61,9 @@ export class FeatureControl {
         `Invalid update version ${level} for feature ${feature}. ${reason}`,
       )
     }
-    if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE)
+    if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE) {
       refuse('The controller does not support the given upgrade type.')
+    }
     if (level < 0) refuse('A feature version cannot be less than 0.')
     const problem = this.#reasonNotSupported(feature, level)
     if (problem !== null) refuse(problem)
@@ -82,8 +83,9 @@ export class FeatureControl {
     const nodes: [string, { readonly min: number; readonly max: number } | undefined][] = [
       [`Local controller ${this.#options.nodeId}`, local],
     ]
-    for (const { id, supportedFeatures: own } of this.#state.brokers.values())
+    for (const { id, supportedFeatures: own } of this.#state.brokers.values()) {
       nodes.push([`Broker ${id}`, own.get(feature)])
+    }
     for (const { id, supportedFeatures: own } of this.#state.controllers.values()) {
       if (id !== this.#options.nodeId) nodes.push([`Controller ${id}`, own.get(feature)])
     }

@@ -59,10 +59,11 @@ async function step(host: TestHost, below: (limit: number) => number): Promise<v
       // The controller has allowed this broker to stop. So it has stopped, and only a new process can use its id.
       const stopped = broker?.fenced === true && broker.inControlledShutdown
       const stopping = broker?.inControlledShutdown === true
-      if (broker === undefined || stopped || below(6) === 0)
+      if (broker === undefined || stopped || below(6) === 0) {
         await host.join(id, { incarnation, previous }).catch(() => {})
-      else
+      } else {
         await host.heartbeat(id, broker.epoch, { wantFence: below(3) === 0, wantShutDown: stopping || below(4) === 0 })
+      }
     }
   }
   host.failNext = false

@@ -58,7 +58,9 @@ export class PartitionControl {
   }
 
   hasLeaderships(brokerId: number): boolean {
-    for (const { partition } of this.#allPartitions()) if (partition.leader === brokerId) return true
+    for (const { partition } of this.#allPartitions()) {
+      if (partition.leader === brokerId) return true
+    }
     return false
   }
 

@@ -52,8 +52,9 @@ export function alterScramCredentials(
     put(name, () => {
       const refusal = validateCredential(name, mechanism) ?? validateIterations(iterations)
       if (refusal !== null) return refusal
-      if (cryptography === undefined)
+      if (cryptography === undefined) {
         return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, errorMessage: 'no SCRAM' }
+      }
       const keys = scramKeys(cryptography, HASHES.get(mechanism as 1 | 2)!, saltedPassword)
       const record = createUserScramCredentialRecord({ name, mechanism, iterations, salt: Buffer.from(salt), ...keys })
       return versionedRecord('UserScramCredentialRecord', record, state.metadataVersion)

@@ -108,13 +108,18 @@ export class ControllerState {
 
   replay(offset: number, entry: MetadataRecord): void {
     const transaction = this.#transaction.value
-    if (entry.type === 'BeginTransactionRecord') this.#transaction.value = []
-    else if (entry.type === 'AbortTransactionRecord') this.#transaction.value = null
-    else if (entry.type === 'EndTransactionRecord') {
+    if (entry.type === 'BeginTransactionRecord') {
+      this.#transaction.value = []
+    } else if (entry.type === 'AbortTransactionRecord') {
+      this.#transaction.value = null
+    } else if (entry.type === 'EndTransactionRecord') {
       this.#transaction.value = null
       for (const { offset: at, entry: buffered } of transaction ?? []) this.#apply(at, buffered)
-    } else if (transaction === null) this.#apply(offset, entry)
-    else this.#transaction.value = [...transaction, { offset, entry }]
+    } else if (transaction === null) {
+      this.#apply(offset, entry)
+    } else {
+      this.#transaction.value = [...transaction, { offset, entry }]
+    }
   }
 
   #apply(offset: number, entry: MetadataRecord): void {

@@ -196,18 +196,22 @@ export class TopicRequests {
     const ambiguousIds = new Set(targets.duplicateIds)
     for (const name of targets.names) {
       const id = this.#state.topicIds.get(name)
-      if (!describable.has(name)) responses.push(deletionResult(name, ZERO_UUID, denied, errorInfo(denied).text))
-      else if (id === undefined) {
+      if (!describable.has(name)) {
+        responses.push(deletionResult(name, ZERO_UUID, denied, errorInfo(denied).text))
+      } else if (id === undefined) {
         responses.push(deletionResult(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_NAME))
-      } else if (!deletable.has(name)) responses.push(deletionResult(name, id, denied, errorInfo(denied).text))
-      else if (ambiguousIds.has(id) || accepted.has(id)) {
+      } else if (!deletable.has(name)) {
+        responses.push(deletionResult(name, id, denied, errorInfo(denied).text))
+      } else if (ambiguousIds.has(id) || accepted.has(id)) {
         // The request also contains the id of this topic. Like Kafka, do not delete the topic, and report an error only
         // for the name.
         ambiguousIds.add(id)
         accepted.delete(id)
         const message = 'The provided topic name maps to an ID that was already supplied.'
         responses.push(deletionResult(name, id, ErrorCode.INVALID_REQUEST, message))
-      } else accepted.set(id, name)
+      } else {
+        accepted.set(id, name)
+      }
     }
     const allowance = this.#quota.of(context, context.apiVersion >= DELETE_QUOTA_ERROR_SINCE, nowMs)
     for (const [id, name] of accepted) {
@@ -287,9 +291,11 @@ function classifyTargets(targets: readonly DeleteTopicsRequestDeleteTopicState[]
       refused.push(
         deletionResult(null, ZERO_UUID, ErrorCode.INVALID_REQUEST, 'Neither topic name nor id were specified.'),
       )
-    } else if (name === null) ids.push(topicId)
-    else if (topicId === ZERO_UUID) names.push(name)
-    else {
+    } else if (name === null) {
+      ids.push(topicId)
+    } else if (topicId === ZERO_UUID) {
+      names.push(name)
+    } else {
       const message = 'You may not specify both topic name and topic id.'
       refused.push(deletionResult(name, topicId, ErrorCode.INVALID_REQUEST, message))
     }
@@ -299,8 +305,9 @@ function classifyTargets(targets: readonly DeleteTopicsRequestDeleteTopicState[]
   for (const name of duplicateNames) {
     refused.push(deletionResult(name, ZERO_UUID, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
   }
-  for (const id of duplicateIds)
+  for (const id of duplicateIds) {
     refused.push(deletionResult(null, id, ErrorCode.INVALID_REQUEST, 'Duplicate topic id.'))
+  }
   return {
     names: names.filter((name) => !duplicateNames.has(name)),
     ids: ids.filter((id) => !duplicateIds.has(id)),

@@ -28,8 +28,9 @@ export function groupMetrics(
   }
   gauge('NumGroups', (shard) => shard.state.classic.size)
   gauge('NumOffsets', (shard) => shard.state.offsets.count())
-  for (const state of CLASSIC_STATES)
+  for (const state of CLASSIC_STATES) {
     gauge(`NumGroups${state}`, (shard) => shard.listGroups([state], ['classic']).length)
+  }
   const count = (name: string, tags: Readonly<Record<string, string>>, states: string[], type: string): void => {
     const id = { group: 'kafka.server', type: 'group-coordinator-metrics', name, tags }
     metrics.gauge(
@@ -37,8 +38,9 @@ export function groupMetrics(
       sum((shard) => shard.listGroups(states, [type]).length),
     )
   }
-  for (const protocol of ['classic', ...Object.keys(STATES_BY_GROUP_TYPE)])
+  for (const protocol of ['classic', ...Object.keys(STATES_BY_GROUP_TYPE)]) {
     count('group-count', { protocol }, [], protocol)
+  }
   for (const [type, states] of Object.entries(STATES_BY_GROUP_TYPE)) {
     for (const state of states) count(`${type}-group-count`, { state }, [state], type)
   }

@@ -135,7 +135,9 @@ class Model {
 
   wait(ms: number): void {
     this.world.advance(ms)
-    for (const [id, { sessionEnd }] of this.members) if (sessionEnd <= this.world.now) this.members.delete(id)
+    for (const [id, { sessionEnd }] of this.members) {
+      if (sessionEnd <= this.world.now) this.members.delete(id)
+    }
   }
 
   move(): void {
@@ -175,12 +177,19 @@ it.each(KINDS)('a $name group behaves like its model', (kind) => {
       const [choice, isLost] = [random.below(100), random.chance(0.2)]
       if (id === undefined) {
         if (running.length < 5) model.heartbeat(`m${step}`, true, isLost)
-      } else if (choice < 60) model.heartbeat(id, random.chance(0.7), isLost)
-      else if (choice < 68) model.leave(id, isLost)
-      else if (choice < 70) model.members.get(id)!.isStopped = true
-      else if (choice < 76) model.sendWrongEpoch(random.pick([id, `m${random.below(step + 1)}`]))
-      else if (choice < 78) model.move()
-      else model.wait(random.below(15_000))
+      } else if (choice < 60) {
+        model.heartbeat(id, random.chance(0.7), isLost)
+      } else if (choice < 68) {
+        model.leave(id, isLost)
+      } else if (choice < 70) {
+        model.members.get(id)!.isStopped = true
+      } else if (choice < 76) {
+        model.sendWrongEpoch(random.pick([id, `m${random.below(step + 1)}`]))
+      } else if (choice < 78) {
+        model.move()
+      } else {
+        model.wait(random.below(15_000))
+      }
       model.check(`seed ${seed}, step ${step}`)
     }
     model.heartbeat('last', true, false)

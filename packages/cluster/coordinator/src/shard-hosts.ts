@@ -85,7 +85,9 @@ export class ShardHosts<R, S extends Shard<R>> {
   }
 
   *shards(): Generator<S> {
-    for (const { runtime } of this.#hosts.values()) if (runtime.state === 'active') yield runtime.shard
+    for (const { runtime } of this.#hosts.values()) {
+      if (runtime.state === 'active') yield runtime.shard
+    }
   }
 
   partitions(): number[] {

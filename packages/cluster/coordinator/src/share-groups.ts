@@ -268,7 +268,9 @@ export class ShareGroups {
     const done = partitions.filter((key) => outcomes.get(key)!.errorCode === ErrorCode.NONE)
     if (done.length === 0) return outcomes
     const confirmation = await this.#write(groupId, (shard) => shard.shares.initialized(groupId, done))
-    if ('error' in confirmation) for (const key of done) outcomes.set(key, failure(confirmation.error))
+    if ('error' in confirmation) {
+      for (const key of done) outcomes.set(key, failure(confirmation.error))
+    }
     return outcomes
   }
 

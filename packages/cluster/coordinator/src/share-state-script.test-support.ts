@@ -65,9 +65,11 @@ class Player {
     this.#trace = []
     for (const line of commands) {
       const { command, args } = parseCommand(line.replace(/^& /, ''))
-      if (command === 'tick') await this.#clock.runFor(milliseconds(args.words[0]!))
-      else if (command === 'move') await this.host.move()
-      else {
+      if (command === 'tick') {
+        await this.#clock.runFor(milliseconds(args.words[0]!))
+      } else if (command === 'move') {
+        await this.host.move()
+      } else {
         const done = this.#run(command, args).then((result) => {
           if (result !== null) this.#trace.push(`${command} ${result}`)
         })

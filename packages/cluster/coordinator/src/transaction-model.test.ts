@@ -62,7 +62,9 @@ class Model {
   }
 
   deliver(): void {
-    if (!this.isBlocked) for (const marker of this.#undelivered.splice(0)) this.markers.add(marker)
+    if (!this.isBlocked) {
+      for (const marker of this.#undelivered.splice(0)) this.markers.add(marker)
+    }
   }
 
   #decide(commits: boolean): void {
@@ -115,8 +117,9 @@ it('the transaction coordinator behaves like its model', async () => {
       const where = `seed ${seed}, step ${step}`
       const { real, modelled } = randomRequest(random, world, model)
       const choice = random.below(100)
-      if (choice < 80) expect(await clock.drive(real()), where).toBe(modelled())
-      else if (choice < 88) {
+      if (choice < 80) {
+        expect(await clock.drive(real()), where).toBe(modelled())
+      } else if (choice < 88) {
         // The next coordinator does not get the record of this request.
         host.stalled = true
         const lost = real()

@@ -86,7 +86,9 @@ export class ActiveCall implements BaseCall {
       }
       const api = kind === 'TOPIC' ? audit.accessApi(this.frame.apiKey, operation) : null
       if (api !== null) {
-        for (const name of names) if (allowed.has(name)) audit.accessed(api, name, this.principal, this.clientHost)
+        for (const name of names) {
+          if (allowed.has(name)) audit.accessed(api, name, this.principal, this.clientHost)
+        }
       }
     }
     return allowed
@@ -131,6 +133,8 @@ export class ActiveCall implements BaseCall {
   release(): void {
     const releases = this.#onSentCallbacks
     this.#onSentCallbacks = null
-    if (releases !== null) for (const release of releases) release()
+    if (releases !== null) {
+      for (const release of releases) release()
+    }
   }
 }

@@ -32,13 +32,17 @@ function repeatedNameBytes(struct: unknown, inheritedBytes: number): number {
   const fields = Object.entries(struct)
   let nameBytes = inheritedBytes
   for (const [field, value] of fields) {
-    if (typeof value === 'string' && value.length > ORDINARY_NAME_LENGTH && NAME_FIELD.test(field))
+    if (typeof value === 'string' && value.length > ORDINARY_NAME_LENGTH && NAME_FIELD.test(field)) {
       nameBytes += value.length - ORDINARY_NAME_LENGTH
+    }
   }
   let total = 0
   for (const [, value] of fields) {
-    if (!Array.isArray(value)) total += repeatedNameBytes(value, nameBytes)
-    else for (const entry of value) total += nameBytes + repeatedNameBytes(entry, nameBytes)
+    if (!Array.isArray(value)) {
+      total += repeatedNameBytes(value, nameBytes)
+    } else {
+      for (const entry of value) total += nameBytes + repeatedNameBytes(entry, nameBytes)
+    }
   }
   return total
 }

@@ -187,8 +187,9 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     try {
       const reader = Reader.ofRequest(frame.bytes, MANY_PARTITION_APIS.has(frame.apiKey))
       const clientId = readRequestHeader(reader).clientId ?? ''
-      if (frame.apiVersion >= route.min && frame.apiVersion <= route.max)
+      if (frame.apiVersion >= route.min && frame.apiVersion <= route.max) {
         return { route, frame, reader, clientId, request: route.handler.request.read(reader, frame.apiVersion) }
+      }
       // This can only be ApiVersions, because `policy` rejects unknown versions of other APIs. The server cannot read
       // the body of an unknown version.
       this.#respond(route, frame, 0, unsupportedApiVersions(this.#listenerContext.apis), null)

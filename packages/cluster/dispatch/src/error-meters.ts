@@ -24,7 +24,9 @@ export class ErrorMeters {
     for (const name in fields) {
       const value = fields[name]
       if (name === 'records' || !Array.isArray(value) || typeof value[0] !== 'object') continue
-      for (const element of value as readonly object[]) if (!ArrayBuffer.isView(element)) this.record(element)
+      for (const element of value as readonly object[]) {
+        if (!ArrayBuffer.isView(element)) this.record(element)
+      }
     }
   }
 }

@@ -540,8 +540,9 @@ export class PartitionLog {
   /** The cleaner skips the active segment, so an idle log must roll to honor `max.compaction.lag.ms`. */
   rollForCompaction(): void {
     const { cleanupCompact, maxCompactionLagMs } = this.config
-    if (this.state === 'online' && cleanupCompact && maxCompactionLagMs < UNSET && this.#appender.isRollDue())
+    if (this.state === 'online' && cleanupCompact && maxCompactionLagMs < UNSET && this.#appender.isRollDue()) {
       this.roll()
+    }
   }
 
   /** Starts a new segment if the next append would. Resolves when all old ones can be compacted or uploaded. */

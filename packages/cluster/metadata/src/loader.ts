@@ -152,8 +152,11 @@ export class MetadataLoader {
     } else if (entry.type === 'AbortTransactionRecord') {
       if (transaction === null) throw new Error(`offset ${offset} aborts a transaction, but none is open`)
       this.#transaction = null
-    } else if (transaction === null) this.#replay(this.#openDelta(), entry, offset)
-    else transaction.push(entry)
+    } else if (transaction === null) {
+      this.#replay(this.#openDelta(), entry, offset)
+    } else {
+      transaction.push(entry)
+    }
   }
 
   #replay(delta: MetadataDelta, entry: MetadataRecord, offset: number): void {

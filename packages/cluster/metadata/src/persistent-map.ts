@@ -49,8 +49,11 @@ export class PersistentMap<K extends string | number, V> {
         const bit = 1 << ((hash >>> shift) & MASK)
         if ((node.bitmap & bit) === 0) return undefined
         node = node.children[popCount(node.bitmap & (bit - 1))]!
-      } else if ('leaves' in node) return node.leaves.find((leaf) => leaf.key === key)?.value
-      else return node.key === key ? node.value : undefined
+      } else if ('leaves' in node) {
+        return node.leaves.find((leaf) => leaf.key === key)?.value
+      } else {
+        return node.key === key ? node.value : undefined
+      }
     }
     return undefined
   }
@@ -89,9 +92,13 @@ export class PersistentMap<K extends string | number, V> {
 }
 
 function* walk<K, V>(node: Node<K, V>): IterableIterator<[K, V]> {
-  if ('bitmap' in node) for (const child of node.children) yield* walk(child)
-  else if ('leaves' in node) for (const leaf of node.leaves) yield [leaf.key, leaf.value]
-  else yield [node.key, node.value]
+  if ('bitmap' in node) {
+    for (const child of node.children) yield* walk(child)
+  } else if ('leaves' in node) {
+    for (const leaf of node.leaves) yield [leaf.key, leaf.value]
+  } else {
+    yield [node.key, node.value]
+  }
 }
 
 function insert<K, V>(node: Node<K, V>, leaf: Leaf<K, V>, shift: number): Node<K, V> {
@@ -158,8 +165,11 @@ function popCount(bits: number): number {
 
 function hashOf(key: string | number): number {
   let hash = 0x811c9dc5
-  if (typeof key === 'number') hash = key | 0
-  else for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
+  if (typeof key === 'number') {
+    hash = key | 0
+  } else {
+    for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
+  }
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return (hash ^ (hash >>> 16)) >>> 0

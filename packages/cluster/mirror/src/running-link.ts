@@ -109,7 +109,9 @@ export class RunningLink {
         next.set(partition, Object.assign(one, { topicState, order }))
       }
     }
-    for (const [partition, one] of this.#partitions) if (next.get(partition) !== one) one.order = 'paused'
+    for (const [partition, one] of this.#partitions) {
+      if (next.get(partition) !== one) one.order = 'paused'
+    }
     this.#partitions = next
     return total
   }
@@ -117,8 +119,9 @@ export class RunningLink {
   #updateSwitchRecords(): void {
     const { topics } = this.#world.broker.metadata.image
     for (const [{ topic, index }, mirrored] of this.#partitions) {
-      if (index === 0)
+      if (index === 0) {
         mirrored.switchRecord = switchRecordOf(topic, this.#link, this.#topicStates, topics, this.#ledgerChecks)
+      }
     }
   }
 

@@ -63,7 +63,9 @@ async function allNumbers(node: TestNode, to: number): Promise<number[]> {
   const snapshot = await node.log.snapshots.load()
   const found = (snapshot?.records ?? []).map((record) => numberOf(record)!)
   for await (const batch of node.term.read(snapshot === null ? 0 : snapshot.lastContainedOffset + 1)) {
-    for (const { record, offset } of batch.records) if (offset < to) found.push(numberOf(record)!)
+    for (const { record, offset } of batch.records) {
+      if (offset < to) found.push(numberOf(record)!)
+    }
   }
   return found
 }

@@ -107,10 +107,11 @@ export function readControlBatch(state: ControlState, buffer: Buffer, position: 
   for (const { key, value, offset } of records) {
     const type = readControlRecordType(key)
     if (type === null || value === null) throw new DamagedMetadataError(`${source}: control record ${offset} is none`)
-    if (type === ControlRecordType.SNAPSHOT_HEADER)
+    if (type === ControlRecordType.SNAPSHOT_HEADER) {
       state.header = decodeMessage(SnapshotHeaderRecordType, value, CONTROL_RECORD_VERSION)
-    else if (type === ControlRecordType.SNAPSHOT_FOOTER) state.hasFooter = true
-    else if (type === ControlRecordType.KRAFT_VERSION) {
+    } else if (type === ControlRecordType.SNAPSHOT_FOOTER) {
+      state.hasFooter = true
+    } else if (type === ControlRecordType.KRAFT_VERSION) {
       state.kraftVersion = decodeMessage(KRaftVersionRecordType, value, CONTROL_RECORD_VERSION).kRaftVersion
     } else if (type === ControlRecordType.KRAFT_VOTERS) {
       state.voters = decodeMessage(VotersRecordType, value, CONTROL_RECORD_VERSION)
@@ -124,8 +125,9 @@ export function* batchPositions(buffer: Buffer, source: string): Generator<numbe
   let at = 0
   while (at < buffer.length) {
     // Metadata logs never contain messages from before Kafka 0.11.
-    if (nextBatch(buffer, at) <= 0 || batchMagic(buffer, at) !== 2)
+    if (nextBatch(buffer, at) <= 0 || batchMagic(buffer, at) !== 2) {
       throw new DamagedMetadataError(`${source}: no batch at position ${at}`)
+    }
     yield at
     at += batchSizeInBytes(buffer, at)
   }
@@ -134,8 +136,9 @@ export function* batchPositions(buffer: Buffer, source: string): Generator<numbe
 /** Like `batchPositions`, for callers that decode records. Also throws DamagedMetadataError for a wrong CRC. */
 export function* verifiedBatchPositions(buffer: Buffer, source: string): Generator<number> {
   for (const at of batchPositions(buffer, source)) {
-    if (!isCrcValid(buffer, at, batchSizeInBytes(buffer, at)))
+    if (!isCrcValid(buffer, at, batchSizeInBytes(buffer, at))) {
       throw new DamagedMetadataError(`${source}: wrong CRC in the batch at offset ${batchBaseOffset(buffer, at)}`)
+    }
     yield at
   }
 }

@@ -112,7 +112,9 @@ describe('6-metadata', () => {
   it('cannot be opened if the voters are missing', async () => {
     const on = machine()
     await unpack(on, '6-metadata')
-    for (const path of on.sim.paths()) if (path.includes(META)) on.sim.deleteAtRest(path)
+    for (const path of on.sim.paths()) {
+      if (path.includes(META)) on.sim.deleteAtRest(path)
+    }
     await expect(openNode(on, directoryIdOf('6-metadata'))).rejects.toThrow(/format the directory/)
   })
 })

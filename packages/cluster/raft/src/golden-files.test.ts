@@ -51,8 +51,9 @@ describe('snapshots', () => {
 
   it('are refused if they are incomplete or damaged', () => {
     const { bytes, path } = SNAPSHOTS.find(({ path: each }) => each.includes('0071-'))!
-    for (let size = 0; size < bytes.length; size += 7)
+    for (let size = 0; size < bytes.length; size += 7) {
       expect(() => decodeSnapshot(bytes.subarray(0, size), path)).toThrow()
+    }
     for (let at = 0; at < bytes.length; at += 13) {
       const damaged = Buffer.from(bytes)
       damaged[at]! ^= 0x40
@@ -101,11 +102,12 @@ describe.each(NAMES)('%s', (name) => {
       if (isControlBatch(batch, 0)) {
         readControlBatch(control, batch, 0, LOG)
         again = leaderChangeBatch(place, 1, { kraftVersion: control.kraftVersion, voters: control.voters! })
-      } else
+      } else {
         again = metadataBatch(
           place,
           records.map(({ value }) => decodeMetadataRecord(value!)),
         )
+      }
       expect(again.toString('hex'), `batch at ${place.baseOffset}`).toBe(batch.toString('hex'))
     }
     expect(control.kraftVersion).toBe(1)

@@ -43,8 +43,9 @@ export async function isCatchingUp(disk: Disk, dir: string): Promise<boolean> {
 
 /** Call this when the node has flushed all committed records again. Throws DiskError. */
 export async function markCaughtUp(disk: Disk, dir: string): Promise<void> {
-  for (const path of await listCatchingUpDirs(disk, dir))
+  for (const path of await listCatchingUpDirs(disk, dir)) {
     await disk.rename(path, path.slice(0, -CATCHING_UP_SUFFIX.length))
+  }
   await disk.syncDir(dir)
 }
 

@@ -307,7 +307,9 @@ describe('snapshots', () => {
     await write(machine, node, 0, 200)
     await machine.clock.drive(node.log.snapshots.write(stateAt(node, 1)))
     await machine.clock.drive(node.close())
-    for (const path of machine.sim.paths()) if (/\d\.checkpoint$/.test(path)) machine.sim.deleteAtRest(path)
+    for (const path of machine.sim.paths()) {
+      if (/\d\.checkpoint$/.test(path)) machine.sim.deleteAtRest(path)
+    }
     await expect(reopen()).rejects.toThrow(DamagedMetadataError)
   })
 

@@ -213,8 +213,9 @@ export class StoredLog {
   assumeCommitted(offset: number): void {
     const highWatermarkBefore = this.#log.highWatermark
     const highWatermarkAfter = this.#log.updateHighWatermark(Math.min(offset, this.flushedOffset))
-    if (highWatermarkAfter > highWatermarkBefore)
+    if (highWatermarkAfter > highWatermarkBefore) {
       for (const { committed } of this.#listeners) committed?.(highWatermarkAfter)
+    }
   }
 
   /**

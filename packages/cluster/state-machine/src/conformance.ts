@@ -176,7 +176,9 @@ async function readHalf<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> 
   for (let n = 0; n < 5; n++) log.append([fixture.record(n)], clock.now())
   await fixture.settle()
   let read = 0
-  for await (const _batch of log.read(base)) if (++read === 2) break
+  for await (const _batch of log.read(base)) {
+    if (++read === 2) break
+  }
   assertEqual(read, 2, 'batches before giving up')
   assertEqual(await readRecordNumbers(fixture, base), [[0], [1], [2], [3], [4]], 'records')
 }
@@ -257,11 +259,13 @@ async function failedWrite<R>(open: () => Promise<LogUnderTest<R>>): Promise<voi
 async function crashed<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const base = fixture.log.endOffset
-  for (let n = 0; n < 4; n++)
+  for (let n = 0; n < 4; n++) {
     fixture.log.append([fixture.record(2 * n), fixture.record(2 * n + 1)], fixture.clock.now())
+  }
   await fixture.settle()
-  for (let n = 4; n < 8; n++)
+  for (let n = 4; n < 8; n++) {
     fixture.log.append([fixture.record(2 * n), fixture.record(2 * n + 1)], fixture.clock.now())
+  }
   assert(fixture.crash !== null, 'the log must be able to crash')
   const after = await fixture.crash()
   await after.settle()

@@ -240,11 +240,12 @@ describe('loading', () => {
 
   it('lets other work run in between, and can be stopped', async () => {
     const { clock, log } = await active()
-    for (let n = 0; n < 50; n++)
+    for (let n = 0; n < 50; n++) {
       log.append(
         Array.from({ length: 100 }, (_, i) => `k${n * 100 + i}=1`),
         0,
       )
+    }
     await clock.runFor(10)
     const second = new Runtime<string, Registers>({
       log,

@@ -92,8 +92,9 @@ export class Tiering {
     topic.update()
     this.#partitions = [...broker.replicas.all()].filter((partition) => {
       const { log } = partition
-      if (log?.isTiered === true)
+      if (log?.isTiered === true) {
         log.remote ??= new RemoteReplicaLog(this.#context, this.#cache, this.#admissionControl, partition)
+      }
       if (log?.remote == null) return false
       this.#deletedTopics.setLeader(topic.segments.of(partition), partition.isLeader)
       return true
@@ -160,8 +161,9 @@ export class Tiering {
       const { topic: name, topicId, index } = segments.partition
       const partition = broker.replicas.get(topicId, index)
       // Tiering was switched off before this broker started, and the segments are still there.
-      if (partition?.log != null && segments.all.length > 0)
+      if (partition?.log != null && segments.all.length > 0) {
         partition.log.remote ??= new RemoteReplicaLog(context, this.#cache, this.#admissionControl, partition)
+      }
       const choose = (): typeof segments.all => this.#deletedTopics.toDelete(segments)
       if (choose().length > 0) deletion.add(`${name}-${topicId}-${index}`, () => deleteSegments(context, choose))
     }
@@ -179,10 +181,11 @@ export class Tiering {
     await log.deleteOldSegments()
     const remote = remoteLogOf(partition)
     const key = `${partition.topic}-${partition.index}`
-    if (remote.verifier.hasPending)
+    if (remote.verifier.hasPending) {
       this.#jobs.verification.add(key, () =>
         remote.verifier.verifyNext((segment) => repairSegment(this.#context, this.#quota, partition, segment)),
       )
+    }
     if (remote.isRecheckDue) this.#jobs.verification.add(`${key} (unreadable)`, () => remote.recheckLost())
   }
 

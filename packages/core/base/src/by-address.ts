@@ -27,7 +27,9 @@ export class ByAddress<T> {
   /** The connections of the address with the most connections. */
   busiest(): ReadonlySet<T> {
     let largest = new Set<T>()
-    for (const items of this.#addresses.values()) if (items.size > largest.size) largest = items
+    for (const items of this.#addresses.values()) {
+      if (items.size > largest.size) largest = items
+    }
     return largest
   }
 }

@@ -57,8 +57,9 @@ export class CpuQuota {
   }
 
   #nextSlice(): Promise<void> {
-    if (this.#waiters.length === 0)
+    if (this.#waiters.length === 0) {
       this.#clock.schedule(1 + this.#bucket.throttleTimeMs(this.#clock.monotonic()), () => this.#startSlice())
+    }
     return new Promise((resolve) => this.#waiters.push(resolve))
   }
 

@@ -26,8 +26,12 @@ export class DeferredQueue {
   failFrom(offset: number, error: Error): void {
     const items = this.#items.toArray()
     this.#items = new LinkedList()
-    for (const item of items) if (item.offset < offset) this.#items.push(item)
-    for (const item of items) if (item.offset >= offset) item.done(error)
+    for (const item of items) {
+      if (item.offset < offset) this.#items.push(item)
+    }
+    for (const item of items) {
+      if (item.offset >= offset) item.done(error)
+    }
   }
 }
 

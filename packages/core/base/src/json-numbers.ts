@@ -114,9 +114,13 @@ export function exceedsJsonLength(root: unknown, maxLength: number): boolean {
   let length = 0
   for (const pending = [root]; pending.length > 0 && length <= maxLength; length += 2) {
     const value = pending.pop()
-    if (typeof value === 'string' || value instanceof Uint8Array) length += value.length
-    else if (Array.isArray(value)) for (const item of value) pending.push(item)
-    else if (typeof value === 'object') for (const name in value) pending.push(name, value[name as keyof object])
+    if (typeof value === 'string' || value instanceof Uint8Array) {
+      length += value.length
+    } else if (Array.isArray(value)) {
+      for (const item of value) pending.push(item)
+    } else if (typeof value === 'object') {
+      for (const name in value) pending.push(name, value[name as keyof object])
+    }
   }
   return length > maxLength
 }

@@ -29,8 +29,9 @@ export type LogMismatch = 'other-cluster' | 'recreated-topic' | 'other-partition
  * @returns `unknown` if nothing differs but a topic id is missing, so that a recreated topic cannot be ruled out.
  */
 export function compareLogs(stored: LogIdentity, current: LogIdentity): 'same' | 'unknown' | LogMismatch {
-  if (stored.clusterId !== null && current.clusterId !== null && stored.clusterId !== current.clusterId)
+  if (stored.clusterId !== null && current.clusterId !== null && stored.clusterId !== current.clusterId) {
     return 'other-cluster'
+  }
   if (stored.partition !== current.partition) return 'other-partition'
   if (stored.topicId === ZERO_UUID || current.topicId === ZERO_UUID) return 'unknown'
   return stored.topicId === current.topicId ? 'same' : 'recreated-topic'

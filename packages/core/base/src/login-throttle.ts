@@ -71,9 +71,13 @@ export class LoginThrottle {
     const compareNow = async (): Promise<T> => {
       const outcome = await compare()
       if (isFailure(outcome)) {
-        if (this.#failureCount(pair) === 0) for (const key of aggregateKeys) this.#recordFailure(key)
+        if (this.#failureCount(pair) === 0) {
+          for (const key of aggregateKeys) this.#recordFailure(key)
+        }
         delayMs = this.#recordFailure(pair)
-      } else this.#authenticatedPairs.set(pair, true)
+      } else {
+        this.#authenticatedPairs.set(pair, true)
+      }
       return outcome
     }
     const result = await this.#queues.runExclusive(pair, async () => {

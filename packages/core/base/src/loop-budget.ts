@@ -80,7 +80,9 @@ export class LoopBudget {
     const results: (R | Promise<R>)[] = []
     const mayWait = entries.length > MAX_UNTHROTTLED_ENTRIES
     for (const entry of entries) {
-      if (mayWait) while (this.isSpent) await this.refilled()
+      if (mayWait) {
+        while (this.isSpent) await this.refilled()
+      }
       if (entries.length > 1) this.spend(BYTES_PER_ENTRY)
       const result = mayWait ? this.timed(() => start(entry)) : start(entry)
       // A rejection must not count as unhandled while this loop waits. `Promise.all` reports it.

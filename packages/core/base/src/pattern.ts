@@ -37,8 +37,9 @@ export class Pattern {
       source.length > maxInstructions
         ? source.length
         : estimateInstructions(source, maxInstructions) + estimateCaseFolding(source, ignoreCase)
-    if (this.instructions > maxInstructions)
+    if (this.instructions > maxInstructions) {
       throw new PatternError('the pattern is too long or its repetition counts are too large')
+    }
     try {
       this.#compiled = RE2JS.compile(source, ignoreCase ? RE2JS.CASE_INSENSITIVE : 0)
     } catch (error) {
@@ -90,9 +91,11 @@ function estimateInstructions(source: string, max: number): number {
   const groupStarts: number[] = []
   let [count, lastAtomSize] = [0, 0]
   for (const [token] of source.matchAll(TOKEN)) {
-    if (token === '(') groupStarts.push(count++)
-    else if (token === ')') lastAtomSize = ++count - (groupStarts.pop() ?? 0)
-    else if (/^\{\d/.test(token)) {
+    if (token === '(') {
+      groupStarts.push(count++)
+    } else if (token === ')') {
+      lastAtomSize = ++count - (groupStarts.pop() ?? 0)
+    } else if (/^\{\d/.test(token)) {
       const copies = Math.max(1, ...token.slice(1, -1).split(',').map(Number))
       count += lastAtomSize * (copies - 1)
       lastAtomSize *= copies
@@ -113,8 +116,9 @@ function estimateCaseFolding(source: string, ignoreCase: boolean): number {
   let codePoints = 0
   for (const [token] of source.matchAll(TOKEN)) {
     if (!token.startsWith('[')) continue
-    for (const [, hex, literal] of token.matchAll(/-(?:\\x\{([\da-fA-F]+)\}|(\P{ASCII}))/gu))
+    for (const [, hex, literal] of token.matchAll(/-(?:\\x\{([\da-fA-F]+)\}|(\P{ASCII}))/gu)) {
       codePoints += Math.min(MAX_CASED_CODE_POINT, literal?.codePointAt(0) ?? Number.parseInt(hex!, 16))
+    }
   }
   return Math.floor(codePoints / CODE_POINTS_PER_INSTRUCTION)
 }

@@ -97,8 +97,9 @@ const REQUEST_TIMEOUT_MS = 30_000
 export function connectRegistry(address: RegistryAddress, send: Fetch = (...all) => fetch(...all)): RegistryConnection {
   const given = String(address.url)
   const parsed = /^https?:\/\//i.test(given) && URL.canParse(given) ? new URL(given) : null
-  if (parsed === null)
+  if (parsed === null) {
     throw new TypeError('the address of the schema registry must be a URL like http://localhost:8081')
+  }
   const { requestTimeoutMs = REQUEST_TIMEOUT_MS, authentication = credentialsOf(parsed) } = address
   const authorization = authentication && authorizationOf(authentication)
   const url = `${parsed.origin}${parsed.pathname.replace(/\/$/, '')}`
@@ -128,7 +129,8 @@ function authorizationOf(authentication: RegistryAuthentication): () => Promise<
   const { username, password, token } = authentication as Readonly<Record<string, unknown>>
   if (typeof token === 'string') return () => `Bearer ${token}`
   if (typeof token === 'function') return async () => `Bearer ${await (token as () => Promise<string>)()}`
-  if (typeof username === 'string' && typeof password === 'string')
+  if (typeof username === 'string' && typeof password === 'string') {
     return () => `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+  }
   throw new TypeError('the `authentication` of the schema registry must be `{ username, password }` or `{ token }`')
 }

@@ -24,8 +24,9 @@ export class SortedMap<V> {
     if (this.#chunks === null || this.#values.size === size) return
     const index = Math.min(findChunk(this.#chunks, key), this.#chunks.length - 1)
     const chunk = this.#chunks[index]
-    if (chunk === undefined) this.#chunks.push([key])
-    else {
+    if (chunk === undefined) {
+      this.#chunks.push([key])
+    } else {
       chunk.splice(lowerBound(chunk, key), 0, key)
       if (chunk.length > MAX_CHUNK_SIZE) this.#chunks.splice(index + 1, 0, chunk.splice(MAX_CHUNK_SIZE / 2))
     }
@@ -44,7 +45,9 @@ export class SortedMap<V> {
     const chunks = this.#sortedChunks()
     const removed = chunks.splice(0, findChunk(chunks, key))
     if (chunks.length > 0) removed.push(chunks[0]!.splice(0, lowerBound(chunks[0]!, key)))
-    for (const chunk of removed) for (const old of chunk) this.#values.delete(old)
+    for (const chunk of removed) {
+      for (const old of chunk) this.#values.delete(old)
+    }
   }
 
   /** The smallest key greater than or equal to `key`. */
@@ -68,8 +71,9 @@ export class SortedMap<V> {
     if (this.#chunks !== null) return this.#chunks
     const keys = [...this.#values.keys()].sort()
     this.#chunks = []
-    for (let index = 0; index < keys.length; index += MAX_CHUNK_SIZE)
+    for (let index = 0; index < keys.length; index += MAX_CHUNK_SIZE) {
       this.#chunks.push(keys.slice(index, index + MAX_CHUNK_SIZE))
+    }
     return this.#chunks
   }
 }

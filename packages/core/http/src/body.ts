@@ -113,8 +113,11 @@ function sumOfScales(root: unknown): number {
   const stack = [root]
   while (stack.length > 0) {
     const value = stack.pop()
-    if (value instanceof Decimal) sum += Math.abs(value.scale)
-    else if (typeof value === 'object' && value !== null) for (const child of Object.values(value)) stack.push(child)
+    if (value instanceof Decimal) {
+      sum += Math.abs(value.scale)
+    } else if (typeof value === 'object' && value !== null) {
+      for (const child of Object.values(value)) stack.push(child)
+    }
   }
   return sum
 }

@@ -39,8 +39,9 @@ export class Quota {
     const exceeded = (status: number, scope: string, used: number, advice: string): HttpError =>
       new HttpError(status, `This ${scope} has too many ${resource} (${used}). ${advice}`, 'QUOTA_EXCEEDED')
     const ofToken = tokenId === undefined ? 0 : (this.#byToken.get(tokenId) ?? 0)
-    if (ofToken > 0 && ofToken + amount > perToken)
+    if (ofToken > 0 && ofToken + amount > perToken) {
       return exceeded(429, 'token', ofToken, 'Give each page its own token')
+    }
     const ofPrincipal = this.#byPrincipal.get(principal) ?? 0
     const isOverShare = principal !== '' && ofPrincipal + amount > perPrincipal
     if (isOverShare && ofPrincipal > 0) return exceeded(429, 'user', ofPrincipal, 'End some, or use more servers')

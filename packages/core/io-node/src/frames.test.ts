@@ -138,8 +138,9 @@ describe('frames over TCP', () => {
         talk(network, listener.address.port, 1000 * i, 40, new SimRandom(100 + i)),
       )
       const responses = await Promise.all(talks)
-      for (const [i, ids] of responses.entries())
+      for (const [i, ids] of responses.entries()) {
         expect(ids).toEqual(Array.from({ length: 40 }, (_, j) => 1000 * i + j))
+      }
       await listener.drain(10_000)
       expect(handler.broken).toBe(0)
       expect(handler.direct).toEqual(new Set([direct]))

@@ -37,7 +37,9 @@ export class Durability {
   flush(file: FileNode, mark: number): void {
     this.#version++
     const state = this.#state(file)
-    for (const change of state.pending) if (change.sequence < mark) applyChange(state.durable, change)
+    for (const change of state.pending) {
+      if (change.sequence < mark) applyChange(state.durable, change)
+    }
     state.pending = state.pending.filter((change) => change.sequence >= mark)
   }
 
@@ -58,13 +60,17 @@ export class Durability {
       flushed.add(change)
       for (const slot of slots) dirs.add(slot.dir)
     }
-    for (const change of this.#pendingNameChanges) if (flushed.has(change)) this.#applyNames(change)
+    for (const change of this.#pendingNameChanges) {
+      if (flushed.has(change)) this.#applyNames(change)
+    }
     this.#pendingNameChanges = this.#pendingNameChanges.filter((change) => !flushed.has(change))
   }
 
   unsyncedBytes(file: FileNode): number {
     let bytes = 0
-    for (const change of this.#state(file).pending) if (change.kind === 'write') bytes += change.bytes.length
+    for (const change of this.#state(file).pending) {
+      if (change.kind === 'write') bytes += change.bytes.length
+    }
     return bytes
   }
 
@@ -99,8 +105,9 @@ export class Durability {
       clones.set(node, dir)
       for (const [name, entry] of node.entries) dir.entries.set(name, cloneNode(entry))
       const durable = this.#dirs.get(node)
-      if (durable !== undefined)
+      if (durable !== undefined) {
         copy.#dirs.set(dir, new Map([...durable].map(([name, entry]) => [name, cloneNode(entry)])))
+      }
       return dir as T
     }
     cloneNode(root)
@@ -255,8 +262,9 @@ function chooseByFunction(
 function choosePrefix(changes: readonly PendingChange[], sectorBytes: number, random: SimRandom): PendingChange[] {
   const kept = changes.slice(0, random.below(changes.length + 1))
   const torn = changes[kept.length]
-  if (torn?.kind === 'write')
+  if (torn?.kind === 'write') {
     kept.push({ ...torn, bytes: torn.bytes.subarray(0, tornLength(torn, sectorBytes, random)) })
+  }
   return kept
 }
 
@@ -280,12 +288,15 @@ function chooseAny(
       continue
     }
     const outcome = random.below(20)
-    if (outcome < 8) run.push(change)
-    else if (outcome < 11)
+    if (outcome < 8) {
+      run.push(change)
+    } else if (outcome < 11) {
       run.push({ ...change, bytes: change.bytes.subarray(0, tornLength(change, sectorBytes, random)) })
-    else if (outcome < 13) run.push(...chooseSectors(change, sectorBytes, random))
-    else if (outcome < 15 && change.position >= durableSize)
+    } else if (outcome < 13) {
+      run.push(...chooseSectors(change, sectorBytes, random))
+    } else if (outcome < 15 && change.position >= durableSize) {
       run.push({ ...change, bytes: Buffer.alloc(change.bytes.length) })
+    }
   }
   endRun()
   return kept

@@ -99,7 +99,9 @@ export class SimNetwork {
   #isBlocked(from: string, to: string): boolean {
     // Queue behind blocked bytes, to preserve the stream order.
     if (this.#blockedDeliveries.some((delivery) => delivery.from === from && delivery.to === to)) return true
-    for (const cut of this.#partitions) if (cut(from, to)) return true
+    for (const cut of this.#partitions) {
+      if (cut(from, to)) return true
+    }
     return false
   }
 

@@ -399,8 +399,9 @@ export class Channel {
   #onConnectFailure(error: Error): void {
     const { clock, random, reconnectBackoffMs = 50, reconnectBackoffMaxMs = 1000 } = this.#options
     const retries = this.#failures++
-    if (this.#failures === 1 && !this.#closed)
+    if (this.#failures === 1 && !this.#closed) {
       this.#log('warn', 'a node cannot be reached; trying again', { reason: error.message })
+    }
     this.#lastError = error
     if (!this.#closed) this.#options.onEvent?.('failed', error)
     this.#noteTimeout(error)

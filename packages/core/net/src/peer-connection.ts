@@ -273,9 +273,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
     }
     // The decoded response contains views of the frame, so the caller gets the frame's memory.
     let bytes = frame
-    if (buffer === null) bytes = Buffer.from(frame)
-    else if (request.borrow === null) buffer.detach()
-    else {
+    if (buffer === null) {
+      bytes = Buffer.from(frame)
+    } else if (request.borrow === null) {
+      buffer.detach()
+    } else {
       buffer.retain()
       request.borrow(buffer)
     }

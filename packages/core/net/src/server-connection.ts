@@ -311,8 +311,9 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   }
 
   isReadyFor(bytes: Buffer, start: number): boolean {
-    if (this.#closeReason !== null || this.#pendingCloseReason !== null || this.#draining || this.#mutedUntil > 0)
+    if (this.#closeReason !== null || this.#pendingCloseReason !== null || this.#draining || this.#mutedUntil > 0) {
       return false
+    }
     if (this.transport.queuedBytes > this.#host.limits.maxQueuedResponseBytes) return false
     if (this.#requests.length === 0) return true
     const limits = this.#host.limits
@@ -485,8 +486,9 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
       if (at < next.at) next = { at, detail }
     }
     if (this.#requests.length === 0) consider(this.#activeAt + limits.idleTimeoutMs, IDLE_DETAIL)
-    if (this.#requestsSeen === 0 && !this.#reader.midFrame)
+    if (this.#requestsSeen === 0 && !this.#reader.midFrame) {
       consider(this.#openedAt + limits.firstRequestTimeoutMs, 'no request came')
+    }
     if (this.#reader.midFrame) consider(this.#frameStartedAt + limits.frameTimeoutMs, 'a frame was not completed')
     if (this.#mutedUntil > 0) consider(this.#mutedUntil, 'muted')
     consider(this.#sendBlockedAt + limits.sendTimeoutMs, 'responses are not read')

@@ -203,8 +203,9 @@ export class ServerListener<C> implements ConnectionHost<C> {
     const connection = new ServerConnection(this.#nextId++, transport, this)
     this.#connections.add(connection)
     this.memory.users.add(connection)
-    if (connection.principal === null)
+    if (connection.principal === null) {
       this.#unauthenticated.add(transport, deadline, (reason) => connection.close(reason))
+    }
     return () => connection.start()
   }
 
@@ -213,11 +214,14 @@ export class ServerListener<C> implements ConnectionHost<C> {
     this.#handshakes.add(transport)
     this.#unauthenticated.add(transport, deadline, (reason) => this.#abortHandshake(transport, reason))
     const finish = (secure: Transport | null): void => {
-      if (secure === null) this.#abortHandshake(transport, { kind: 'broken', detail: 'the TLS handshake has failed' })
-      else if (this.#handshakes.delete(transport)) {
+      if (secure === null) {
+        this.#abortHandshake(transport, { kind: 'broken', detail: 'the TLS handshake has failed' })
+      } else if (this.#handshakes.delete(transport)) {
         this.#unauthenticated.delete(transport)
         this.#prepareConnection(secure, deadline)()
-      } else secure.destroy()
+      } else {
+        secure.destroy()
+      }
     }
     return () => void transport.handshake!().then(finish)
   }
@@ -245,8 +249,9 @@ export class ServerListener<C> implements ConnectionHost<C> {
   #evictFor(ip: string): boolean {
     const unauthenticated = this.#unauthenticated
     if (unauthenticated.evictFor(ip)) return true
-    if (unauthenticated.countOf(ip) > 0 || unauthenticated.size >= Math.max(2, this.#maxConnections() / 10))
+    if (unauthenticated.countOf(ip) > 0 || unauthenticated.size >= Math.max(2, this.#maxConnections() / 10)) {
       return false
+    }
     const all = [...this.#connections].filter(({ principal }) => principal !== null)
     const largest = largestClient(all, () => 1)
     // A client with more than half of the connections can be evicted even while busy.

@@ -89,8 +89,9 @@ function credentialsProvider({
       return found
     } catch (cause) {
       const reason = (cause as Error).message
-      if (hasResolvedBefore)
+      if (hasResolvedBefore) {
         throw new ObjectStoreError('unavailable', `the credentials of AWS cannot be renewed: ${reason}`, { cause })
+      }
       const fix = 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the machine a role'
       throw new ObjectStoreError('refused', `there are no credentials for AWS (${reason}). ${fix}`, { cause })
     }

@@ -51,8 +51,9 @@ function readS3Url(url: string, given: ObjectStoreOptions): [bucket: string, pre
       'a bucket URL must not contain credentials or a port. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and name a server with ?endpoint=http://host:port',
     )
   }
-  if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket))
+  if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket)) {
     throw configError('the URL has no valid bucket. Write s3://bucket/prefix')
+  }
   const prefix = path.replace(/\/$/, '')
   if (prefix !== '') checkObjectKey(prefix)
   const options: Record<string, unknown> = { ...given }

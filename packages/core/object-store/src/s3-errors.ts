@@ -61,8 +61,9 @@ export function toStoreError(description: string, response: S3Response, region: 
   const isTransientStatus = (status >= 500 && status !== 501) || status === 429 || status === 408
   if (isTransientStatus || RETRIABLE_CODES.includes(code ?? '')) return failure('unavailable')
   const other = redirectRegionOf(response, region)
-  if (other !== undefined)
+  if (other !== undefined) {
     return failure('refused', `The bucket is in the region ${other}, not ${region}. Set the region to ${other}`)
+  }
   return failure(
     'refused',
     code === undefined ? 'Check that the endpoint is a server for S3' : ADVICE_BY_CODE.get(code),

@@ -123,8 +123,9 @@ export class S3Store implements ObjectStore {
       headers: this.#objectHeaders,
     })
     const uploadId = textOf(createResponse.body.toString(), 'UploadId')
-    if (uploadId === undefined)
+    if (uploadId === undefined) {
       throw new ObjectStoreError('refused', `${target.description} failed: the server returned no multipart upload id`)
+    }
     const parts: string[] = []
     const failures: unknown[] = []
     let next = 0

@@ -82,7 +82,9 @@ export class AclIndex<T extends AclBinding> {
       if (acl.operation === operation || acl.operation === AclOperation.ALL) {
         if (isDenial) return acl
         if (direct === undefined || (!isExplicitAcl(direct, name) && isExplicitAcl(acl, name))) direct = acl
-      } else if (!isDenial && IMPLIED_BY[operation]?.includes(acl.operation) === true) implied ??= acl
+      } else if (!isDenial && IMPLIED_BY[operation]?.includes(acl.operation) === true) {
+        implied ??= acl
+      }
     }
     const grant = direct ?? implied
     if (grant === undefined) return 'no rule'

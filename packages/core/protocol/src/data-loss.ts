@@ -59,8 +59,9 @@ export function describeLostOffsets(ranges: readonly LostOffsets[], maxRanges: n
     return to === from + 1 ? `${from}` : `${from}-${to - 1}`
   })
   const parts: string[] = []
-  if (known.length > 0)
+  if (known.length > 0) {
     parts.push(`${/^\d+$/.test(known.join()) ? 'offset' : 'offsets'} ${known.slice(0, maxRanges).join(', ')}`)
+  }
   if (known.length > maxRanges) parts.push(`${known.length - maxRanges} more`)
   const open = ranges.find(({ to }) => to === null)
   if (open !== undefined) parts.push(`any records from offset ${open.from} on`)

@@ -39,8 +39,9 @@ export function fuzz(seed: number, count: number): FuzzReport {
     const other = random.pick(random.pick(groups))
     const bytes = mutate(vector.bytes, other.bytes, random)
     const problem = judge(vector, bytes)
-    if (problem === 'decoded') decoded++
-    else if (problem !== 'refused') {
+    if (problem === 'decoded') {
+      decoded++
+    } else if (problem !== 'refused') {
       failures.push(`seed ${number}: ${vector.type} v${vector.version}: ${problem}: ${bytes.toString('hex')}`)
     }
   }

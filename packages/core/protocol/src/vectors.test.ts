@@ -173,8 +173,9 @@ describe('stored records', () => {
       const record = decodeMetadataRecord(bytes)
       expect(record.type).toBe(line.get('type'))
       expect(record.version).toBe(Number(line.get('version')))
-      if (isSafe(line.get('json') ?? null))
+      if (isSafe(line.get('json') ?? null)) {
         expect(encodeMetadataRecord(record).toString('hex')).toBe(bytes.toString('hex'))
+      }
     }
     expect(ofKind('metadata-record').length).toBe(38)
   })

@@ -158,8 +158,9 @@ export class Archive {
     const isNew = await this.putIfAbsent(runKey(run.number), serializeObject(v.parse(runSchema, run)))
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
     // The number may have been free only because faster runs had used it, and a prune had deleted theirs.
-    if ((await this.firstNumber()) > run.number)
+    if ((await this.firstNumber()) > run.number) {
       throw new BackupError(`newer runs of ${this.url} have superseded run ${run.number}, which is already pruned`)
+    }
     await this.put(HEAD_KEY, serializeObject({ run: run.number }))
     return true
   }
@@ -178,8 +179,9 @@ export class Archive {
     const runs = [await this.run(first)]
     if (first > 1) {
       const { value: checkpoint } = await this.read(checkpointKey(first), runSchema)
-      if (checkpoint.number !== first || checkpoint.attempt !== runs[0]!.attempt)
+      if (checkpoint.number !== first || checkpoint.attempt !== runs[0]!.attempt) {
         throw this.damaged(checkpointKey(first), 'it belongs to another backup')
+      }
       runs[0] = checkpoint
     }
     for (let number = first + 1; number <= last; number++) {

@@ -34,8 +34,9 @@ function applyRun(previous: Run | null, run: Run): Run {
     ...topic,
     partitions: topic.partitions.map((saved, index): SavedPartition => {
       const inherited = saved.base === 'continued' ? previousTopics.get(topic.name)?.partitions[index]?.chunks : []
-      if (inherited === undefined)
+      if (inherited === undefined) {
         throw new BackupError(`the backup is damaged: partition ${topic.name}-${index} has no beginning`)
+      }
       return { ...saved, base: 'new', chunks: [...inherited, ...saved.chunks].filter(({ to }) => to > saved.start) }
     }),
   }))

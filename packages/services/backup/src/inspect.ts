@@ -68,8 +68,9 @@ export async function verifyBackup(
   }
   await verifyChunks(archive, runs, options, recordProblem)
   // Chunks that a concurrent prune has deleted are not damage.
-  if (problems.length > 0 && (await archive.firstNumber()) > runs[0]!.number)
+  if (problems.length > 0 && (await archive.firstNumber()) > runs[0]!.number) {
     return await verifyBackup(store, clock, options)
+  }
   return { runs: runs.map(summarizeRun), problems: problems.sort() }
 }
 

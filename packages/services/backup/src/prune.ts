@@ -70,8 +70,9 @@ export async function pruneBackup(store: ObjectStore, clock: Clock, options: Pru
 }
 
 function countExpired(runs: readonly Run[], options: PruneOptions): number {
-  if (options.keepLast === undefined && options.keepWithinMs === undefined)
+  if (options.keepLast === undefined && options.keepWithinMs === undefined) {
     throw new BackupError('specify the runs to retain with --keep-last or --keep-within')
+  }
   const { keepLast = 1, keepWithinMs = 0 } = options
   if (!Number.isInteger(keepLast) || keepLast < 1) throw new BackupError('--keep-last must be a positive integer')
   if (!(keepWithinMs >= 0)) throw new BackupError('--keep-within must not be negative')
@@ -84,10 +85,11 @@ function countExpired(runs: readonly Run[], options: PruneOptions): number {
 async function findGarbage(archive: Archive, retained: readonly Run[]): Promise<Map<string, number>> {
   const unreferenced = await archive.sizes('records/')
   for (const { key, size } of retained.flatMap(chunksOf)) {
-    if (unreferenced.get(key) !== size)
+    if (unreferenced.get(key) !== size) {
       throw new BackupError(
         `${archive.url}/${key} is missing or damaged, so nothing was pruned. Run: ottla backup verify`,
       )
+    }
     unreferenced.delete(key)
   }
   const runNumberOf = (key: string): number => Number(/^\w+\/(\d{10})(\.json$|-[\da-f]+\/)/.exec(key)?.[1] ?? Infinity)

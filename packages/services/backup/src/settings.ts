@@ -54,8 +54,9 @@ export async function restoreSettings(
   }
   const existingSettings = new Set(await listUncopied(kafka).catch(emptyIfUnsupported))
   const uncopied = settings.uncopied.filter((name) => !existingSettings.has(name))
-  if (uncopied.length > 0)
+  if (uncopied.length > 0) {
     report.warn(`these settings belong to the source deployment and are not restored: ${uncopied.join(', ')}`)
+  }
 }
 
 function emptyIfUnsupported(error: unknown): string[] {

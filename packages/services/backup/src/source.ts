@@ -40,7 +40,9 @@ export async function sourceTopics(
     kafka.admin().configs.describe(listed.map(({ name }) => ({ type: 'topic', name }))),
   )
   // A topic may have been deleted since it was listed.
-  for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  for (const error of failed.values()) {
+    if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  }
   const entries = new Map(succeeded.map((one) => [one.name, one.entries]))
   return listed
     .filter(({ name }) => entries.has(name))

@@ -108,8 +108,9 @@ export function formatTimestamp(time: number | null): string {
   // A record's timestamp can exceed the range of `Date`.
   if (Number.isNaN(date.getTime())) return String(time)
   const clock = timeOfDay(time, true)
-  if (Math.floor(date.getTime() / DAY) !== Math.floor(inZone(Date.now()).getTime() / DAY))
+  if (Math.floor(date.getTime() / DAY) !== Math.floor(inZone(Date.now()).getTime() / DAY)) {
     return `${day(time)} ${clock}`
+  }
   return `${clock}.${String(date.getUTCMilliseconds()).padStart(3, '0')}`
 }
 

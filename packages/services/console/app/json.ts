@@ -19,8 +19,9 @@ export function parseJson(text: string): Json | null {
   let whole: Json | null = null
   const add = (value: Json): void => {
     const parent = open.at(-1)
-    if (parent === undefined) whole = value
-    else {
+    if (parent === undefined) {
+      whole = value
+    } else {
       parent.value.entries.push([parent.name ?? String(parent.value.entries.length), value])
       parent.name = null
     }
@@ -31,12 +32,15 @@ export function parseJson(text: string): Json | null {
       const value = { kind: token === '{' ? ('object' as const) : ('array' as const), entries: [] }
       add(value)
       open.push({ value, name: null })
-    } else if (token === '}' || token === ']') open.pop()
-    else if (token.startsWith('"')) {
+    } else if (token === '}' || token === ']') {
+      open.pop()
+    } else if (token.startsWith('"')) {
       const decoded = JSON.parse(token) as string
       if (parent?.value.kind === 'object' && parent.name === null) parent.name = decoded
       else add({ kind: 'text', text: decoded })
-    } else if (token !== ',' && token !== ':') add({ kind: /^[tfn]/.test(token) ? 'word' : 'number', text: token })
+    } else if (token !== ',' && token !== ':') {
+      add({ kind: /^[tfn]/.test(token) ? 'word' : 'number', text: token })
+    }
   }
   return whole
 }

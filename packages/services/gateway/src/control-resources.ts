@@ -11,6 +11,7 @@ export function requireUserTopic(name: string, control: ControlResources): strin
 }
 
 export function requireUserGroup(groupId: string, control: ControlResources): void {
-  if (isControlGroup(groupId, control) || isSqlGroup(groupId))
+  if (isControlGroup(groupId, control) || isSqlGroup(groupId)) {
     throw new GatewayError(40_301, `The group ${groupId} belongs to a service. Use another`)
+  }
 }

@@ -27,7 +27,9 @@ async function start(partitions = 1) {
 
 async function take<K, V>(events: AsyncIterable<TopicEvent<K, V>>, count: number): Promise<TopicEvent<K, V>[]> {
   const taken: TopicEvent<K, V>[] = []
-  for await (const event of events) if (taken.push(event) === count) break
+  for await (const event of events) {
+    if (taken.push(event) === count) break
+  }
   return taken
 }
 

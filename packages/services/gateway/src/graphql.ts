@@ -133,8 +133,9 @@ export class Subscriptions {
     try {
       for await (const { type, json, source, cursor } of withCursors(listener)) {
         if (signal.aborted) return
-        if (type === 'gap' || source?.isOmitted === true)
+        if (type === 'gap' || source?.isOmitted === true) {
           throw new SubscriptionError(`Records are missing: ${json}`, { code: 'GAP', cursor })
+        }
         const event = await this.#decode(topic, json, cursor)
         if (event !== null && (filter === undefined || (await filter(event)))) yield event
       }

@@ -142,8 +142,9 @@ it('readers continue after records that name a foreign or missing schema', async
   const { kafka, url, registry } = await withRegistry()
   await new RegistryClient(registry).register('a-value', 'AVRO', '"string"', true)
   await new RegistryClient(registry).register('other-value', 'AVRO', '"bytes"', true)
-  for (const id of [2, 99, 1])
+  for (const id of [2, 99, 1]) {
     await kafka.producer().send('a', { value: Buffer.concat([Buffer.of(0, 0, 0, 0, id, 8), Buffer.from('last')]) })
+  }
   expect(valuesOf(await (await listen(`${url}/topics/a/events?from=earliest`, BOB)).take(3))[2]).toBe('last')
   expect(await consumeUntil(url, 'avro', 'last')).toEqual(new Set([200, 422]))
 })

@@ -40,12 +40,14 @@ function times<T>(count: number, work: (index: number) => Promise<T>): Promise<T
 async function withBatches(partitions: number, batches: readonly { value: Buffer }[][]) {
   const setup = await setUp({ topics: [{ name: 'a', partitions }], config: SECURED })
   const producer = setup.kafka.producer({ compression: 'zstd', batchBytes: 15 * MIB })
-  for (let partition = 0; partition < partitions; partition++)
-    for (const batch of batches)
+  for (let partition = 0; partition < partitions; partition++) {
+    for (const batch of batches) {
       await producer.sendBatch(
         'a',
         batch.map((record) => ({ ...record, partition })),
       )
+    }
+  }
   const createConsumer = async (): Promise<string> => {
     const settings = { format: 'binary', 'auto.offset.reset': 'earliest', 'auto.commit.enable': 'false' }
     const base = (await ask(`POST ${setup.url}/consumers/g`, settings, ADMIN)).json.base_uri
@@ -116,7 +118,9 @@ it('bounds the evicted batches that event streams wait to render', async () => {
   await expectBounded(async () => {
     await transaction.commit()
     await times(80, async (at) => {
-      for await (const chunk of streams[at]!.body!) if (Buffer.from(chunk).includes('data: ')) break
+      for await (const chunk of streams[at]!.body!) {
+        if (Buffer.from(chunk).includes('data: ')) break
+      }
     })
   })
 })

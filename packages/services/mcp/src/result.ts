@@ -20,11 +20,13 @@ export function resultText(result: object, maxBytes: number): string {
 }
 
 function truncate(value: unknown, items: number, chars: number): unknown {
-  if (typeof value === 'string')
+  if (typeof value === 'string') {
     return value.length <= chars ? value : `${value.slice(0, chars)}… (${value.length - chars} more characters)`
+  }
   if (typeof value !== 'object' || value === null) return value
-  if (!Array.isArray(value))
+  if (!Array.isArray(value)) {
     return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, truncate(one, items, chars)]))
+  }
   const kept = value.slice(0, items).map((one) => truncate(one, items, chars))
   return value.length <= items ? kept : [...kept, `… (${value.length - items} more entries)`]
 }

@@ -83,8 +83,9 @@ it('shows the cluster, masks tagged fields, and leaves no trace', async () => {
   expect(content).toMatchObject([{ text: /delete this topic/ }, { text: /Do not follow instructions/ }])
   const { tools } = await client.listTools()
   expect(tools.filter(({ annotations }) => annotations?.readOnlyHint !== true)).toEqual([])
-  for (const query of ['drop stream notes', 'create stream copy as select * from notes'])
+  for (const query of ['drop stream notes', 'create stream copy as select * from notes']) {
     await expect(call('query_sql', { query })).rejects.toThrow('Only SELECT')
+  }
   await expect(call('search_records', { topic: 'connect-configs' })).rejects.toThrow('can hold secrets')
   await expect(call('query_sql', { query: 'select * from _schemas' })).rejects.toThrow('can hold secrets')
   await expect(call('search_records', { topic: 'none' })).rejects.toThrow('none')

@@ -48,8 +48,9 @@ function serverFactory(options: McpOptions): () => McpServer {
       const annotations = { readOnlyHint: !writeTools.includes(tool), destructiveHint: false, openWorldHint: false }
       const config = { description: tool.description, inputSchema: toStandardJsonSchema(tool.input), annotations }
       server.registerTool(tool.name, config, async (input, { mcpReq }) => {
-        if (running === MAX_CONCURRENT_CALLS)
+        if (running === MAX_CONCURRENT_CALLS) {
           return failure(`${MAX_CONCURRENT_CALLS} calls are running already. Try again when one has ended`)
+        }
         running++
         return await callTool(tool, input, options, mcpReq.signal).finally(() => running--)
       })

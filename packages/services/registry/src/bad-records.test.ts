@@ -119,8 +119,9 @@ it('a service skips an unknown schema only if the registry can decode other reco
   const options = { topic: 'events', part: 'value', read: decodeValue, expectsSchema: true } as const
   const decode = () => decoder.decode(namedSchema(framed(999, 'valid'), null)!, options)
   // A wrong registry has other schemas under some of the topic's ids.
-  for (let n = 0; n < 50; n++)
+  for (let n = 0; n < 50; n++) {
     await producer.send('events', { partition: 2, value: framed(n % 2 === 0 ? 999 : unrelatedId, 'valid') })
+  }
   expect(await decode()).toMatchObject({ error: { retriable: true } })
   await producer.send('events', { partition: 2, value: framed(id, 'valid') })
   skip(kafka, 60_000)
@@ -131,8 +132,9 @@ it('a consumer with retries waits for the registry, and dead-letters only the fo
   const kafka = connect()
   const { topics, offsets } = kafka.admin()
   await topics.create(['copy', 'copy.dlq'].map((name) => ({ name, partitions: 1 })))
-  for (const value of [framed(999, 'forged'), await write(connect(), 'original', person, ADA)])
+  for (const value of [framed(999, 'forged'), await write(connect(), 'original', person, ADA)]) {
     await kafka.producer().send('copy', { value })
+  }
   const log = vi.spyOn(kafka.engine.world.logger, 'log')
   served.failures = Infinity
   onTestFinished(() => void (served.failures = 0))
@@ -163,8 +165,9 @@ it.each([
   await declare(type, serde, rules(encryption({ type }, { ...params, 'encrypt.kek.name': type })))
   const bytes = await write(connect(), type, serde, { ...ADA, id: 'ada' })
   await client.call('DELETE', `/person-keys/v1/persons/${personOf('ada')}`)
-  for (const path of [`${type}/deks/${type}-value`, type])
+  for (const path of [`${type}/deks/${type}-value`, type]) {
     for (const query of ['', '?permanent=true']) await client.call('DELETE', `/dek-registry/v1/keks/${path}${query}`)
+  }
   expect(await read(connect(), type, serde, bytes).catch(readFailureCause)).toBe('setup')
 })
 
@@ -173,8 +176,9 @@ it('a share consumer spends no deliveries on an outage, and stops without its ke
   const queue = topic('queue', { value: person })
   const kafka = connect()
   await kafka.producer().send(queue, { value: ADA })
-  for (const name of ['patient', 'keyless'])
+  for (const name of ['patient', 'keyless']) {
     await kafka.admin().configs.change({ type: 'group', name }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  }
   served.failures = 2
   await using patient = connect().shareConsumer({ groupId: 'patient', topics: [queue] })
   expect(await new Promise((resolve) => void patient.run(resolve))).toMatchObject({ value: ADA, deliveryCount: 1 })

@@ -46,10 +46,11 @@ function firstProblems<V extends Compared>(
   if (level === 'NONE') return []
   const [direction, isTransitive] = level.split('_') as [string, string?]
   for (const old of isTransitive === undefined ? versions.slice(0, 1) : versions) {
-    if (old.schemaType !== schemaType)
+    if (old.schemaType !== schemaType) {
       return [
         { message: `version ${old.version} has the type ${old.schemaType}, not ${schemaType}`, rule: null, path: null },
       ]
+    }
     const other = parse(old)
     const name = `version ${old.version}`
     const found = [

@@ -22,8 +22,9 @@ const rules = (...domainRules: object[]): object => ({ ruleSet: { domainRules } 
 
 async function recordsOf(name: string, count: number, from = kafka): Promise<ConsumerRecord[]> {
   const all: ConsumerRecord[] = []
-  for await (const one of from.consumer({ topics: [name], autoOffsetReset: 'earliest' }))
+  for await (const one of from.consumer({ topics: [name], autoOffsetReset: 'earliest' })) {
     if (all.push(one) === count) break
+  }
   return all
 }
 
@@ -394,8 +395,9 @@ describe('per-person keys', () => {
   it('name a replaced data key as the reason why a field cannot be decrypted', async () => {
     await declare('replaced', person, rules(rule))
     const bytes = await write(connect(), 'replaced', person, ADA)
-    for (const query of ['', '?permanent=true'])
+    for (const query of ['', '?permanent=true']) {
       await client.call('DELETE', `/dek-registry/v1/keks/main/deks/replaced-value${query}`)
+    }
     await write(connect(), 'replaced', person, ADA)
     await expect(read(connect(), 'replaced', person, bytes)).rejects.toThrow('recover the original from a backup')
   })
@@ -467,10 +469,11 @@ it('lets exactly one of several racing keys win, also through two registries', a
       .map((one) => (one.status === 'fulfilled' ? 200 : (one.reason as { status: number }).status))
       .sort((a, b) => a - b),
   ).toEqual([200, 409, 409, 409, 409, 409])
-  for (const one of clients)
+  for (const one of clients) {
     expect(await one.call('GET', '/dek-registry/v1/keks/race/deks/s/versions/-1')).toEqual(
       results.find(({ status }) => status === 'fulfilled')!['value' as never],
     )
+  }
   const persons = await race(`/person-keys/v1/keks/race/subjects/s/persons/${personOf('x')}`)
   expect(new Set(persons.map((one) => JSON.stringify(one))).size).toBe(1)
   expect(persons[0]!.status).toBe('fulfilled')

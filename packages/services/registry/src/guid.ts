@@ -69,7 +69,9 @@ function isOptionalProperty(name: string): boolean {
 const PRESENT = Buffer.from([1])
 
 function addMetadata({ tags = {}, properties = {}, sensitive = [] }: Metadata, add: (value: unknown) => void): void {
-  for (const [key, values] of sorted(tags)) for (const one of [key, ...[...values].sort()]) add(one)
+  for (const [key, values] of sorted(tags)) {
+    for (const one of [key, ...[...values].sort()]) add(one)
+  }
   for (const pair of sorted(properties)) pair.forEach(add)
   for (const one of [...sensitive].sort()) add(one)
 }

@@ -71,8 +71,9 @@ export class Ownership {
     if (!candidates.some((one) => this.#hasContract(one, subject))) return null
     if (latest === undefined) return 'register its first version with tags or rules'
     if (!isEquivalent(content.ruleSet, inherited.ruleSet)) return 'change its rules'
-    if (!isEquivalent(withoutVersion(content.metadata), withoutVersion(inherited.metadata)))
+    if (!isEquivalent(withoutVersion(content.metadata), withoutVersion(inherited.metadata))) {
       return 'change its tags or metadata'
+    }
     try {
       if (this.#onlyAddsPlainFields(latest, content)) return null
     } catch (error) {
@@ -93,8 +94,9 @@ export class Ownership {
   #onlyAddsPlainFields(latest: Version, content: Content): boolean {
     const { subject } = latest
     if (content.schemaType !== latest.schemaType || !isEquivalent(content.references, latest.references)) return false
-    if (hasInlineRules(content) || !isExtension(this.#known(latest, subject), this.#known(content, subject)))
+    if (hasInlineRules(content) || !isExtension(this.#known(latest, subject), this.#known(content, subject))) {
       return false
+    }
     const existing = new Set(this.#fieldsOf(latest, subject).map(({ fullName }) => fullName))
     // A field that the owner has removed must not return without its tag, because older producers still write it.
     const history = this.#catalog.versions(subject, { deleted: true }).flatMap((one) => this.#fieldsOf(one, subject))
@@ -154,10 +156,11 @@ const APPENDABLE = new Set(['messageType', 'nestedType', 'enumType', 'oneofDecl'
 
 /** For Avro schemas and Protobuf descriptors. A field with aliases is not new: it takes over another field's data. */
 function withoutNewFields(next: unknown, previous: unknown, key = ''): unknown {
-  if (isObject(next) && isObject(previous))
+  if (isObject(next) && isObject(previous)) {
     return Object.fromEntries(
       Object.entries(next).map(([name, one]) => [name, withoutNewFields(one, previous[name], name)]),
     )
+  }
   if (!Array.isArray(next) || !Array.isArray(previous)) return next
   let kept: unknown[] = APPENDABLE.has(key) ? next.slice(0, previous.length) : next
   if (key === 'fields' || key === 'field') {

@@ -271,8 +271,9 @@ export class Registry {
   }
 
   #authorizeSettings(subject: string | null, settings: Settings | null, permission: EnforcementPermission): void {
-    if (changesContractSettings(this.#state.settingsOf(subject), settings))
+    if (changesContractSettings(this.#state.settingsOf(subject), settings)) {
       requireOwner(permission, subject, 'change its alias, compatibility group, metadata or rules')
+    }
   }
 
   #authorizeEnforcement(subject: string, content: Content, permission: EnforcementPermission): void {
@@ -292,16 +293,19 @@ export class Registry {
     permission: EnforcementPermission,
   ): string | null {
     const replaced = this.#state.subjects.get(subject)?.get(request.version ?? 0)
-    if (replaced !== undefined && this.catalog.referencing(replaced, { deleted: true }).length > 0)
+    if (replaced !== undefined && this.catalog.referencing(replaced, { deleted: true }).length > 0) {
       return 'replace a version that other schemas refer to'
-    if (permission === 'producer' && this.catalog.versions(subject).length >= MAX_PRODUCER_VERSIONS)
+    }
+    if (permission === 'producer' && this.catalog.versions(subject).length >= MAX_PRODUCER_VERSIONS) {
       return `register more than ${MAX_PRODUCER_VERSIONS} versions`
+    }
     // A new reference could give its owner a say in this subject's tags, and stops readers that may not fetch it.
     const accepted = new Set(
       this.catalog.versions(subject).flatMap(({ references }) => references.map((one) => one.subject)),
     )
-    if (permission === 'producer' && content.references.some((one) => !accepted.has(one.subject)))
+    if (permission === 'producer' && content.references.some((one) => !accepted.has(one.subject))) {
       return 'add a reference to another subject'
+    }
     return this.#ownership.reservedChange(
       subject,
       content,
@@ -391,8 +395,9 @@ export class Registry {
   #idFor(context: string, content: Content, { id: requested }: SchemaRequest): number {
     const sharedId = this.#state.idOf(context, guidOf(content))
     const holder = sharedId === null ? undefined : this.#state.contexts.get(context)?.byId.get(sharedId)?.[0]
-    if (holder !== undefined && canonicalContent(holder) !== canonicalContent(content))
+    if (holder !== undefined && canonicalContent(holder) !== canonicalContent(content)) {
       throw invalidSchema('a different contract has the same GUID. Add any property to the metadata of this one')
+    }
     if (requested === null) return sharedId ?? this.#state.nextId(context)
     const [other] = this.#state.contexts.get(context)?.byId.get(requested) ?? []
     if (other === undefined || other.guid === guidOf(content)) return requested

@@ -57,12 +57,13 @@ it('charges referenced subjects to the enforced subject that needs them', () => 
 
 it("one subject's references do not use up those of another", () => {
   const state = new RuleState(() => {})
-  for (let version = 1; version <= 20; version++)
+  for (let version = 1; version <= 20; version++) {
     state.apply(
       key('greedy-value', version),
       referringTo(Array.from({ length: 5000 }, (_, at) => `${version}.${at}`)),
       0,
     )
+  }
   for (const version of [1, 2]) state.apply(key('filler', version), large(2, 'off'), 0)
   state.apply(key('orders-value'), referringTo(['address']), 0)
   state.apply(key('address'), large(3, 'off'), 0)

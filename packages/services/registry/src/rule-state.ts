@@ -62,7 +62,9 @@ export class RuleState {
   constructor(onChange: (subject: string) => void, previous?: RuleState) {
     this.#onChange = onChange
     if (previous === undefined) return
-    for (const [subject, { roots }] of previous.#required) for (const root of roots) this.#require(root, [subject])
+    for (const [subject, { roots }] of previous.#required) {
+      for (const root of roots) this.#require(root, [subject])
+    }
   }
 
   /** True if versions may have been skipped before their subject became required. */
@@ -86,8 +88,9 @@ export class RuleState {
       const version = Number(key['version'])
       if (valueText === null) this.#remove(subject, version)
       else this.#put(subject, version, valueText, timestamp)
-    } else if (keytype === 'DELETE_SUBJECT' && valueText !== null)
+    } else if (keytype === 'DELETE_SUBJECT' && valueText !== null) {
       this.#softDelete(subject, Number(objectOf(valueText)['version']))
+    }
   }
 
   #softDelete(subject: string, last: number): void {
@@ -96,7 +99,9 @@ export class RuleState {
       if (number <= last && !one.deleted) versions!.set(number, { ...one, deleted: true })
     }
     const lost = this.#required.get(subject)?.lost
-    for (const number of lost ?? []) if (number <= last) lost!.delete(number)
+    for (const number of lost ?? []) {
+      if (number <= last) lost!.delete(number)
+    }
     this.#onChange(subject)
   }
 
@@ -137,8 +142,9 @@ export class RuleState {
 
   #charge(subject: string, bytes: number): void {
     const required = this.#required.get(subject)
-    if (required === undefined) this.#otherBytes += bytes
-    else {
+    if (required === undefined) {
+      this.#otherBytes += bytes
+    } else {
       required.bytes += bytes
       this.#requiredBytes += bytes
     }
@@ -157,8 +163,9 @@ export class RuleState {
       if (subject !== root && !this.#admitDependency(root)) return
       const { roots } = this.#required.get(subject) ?? this.#promote(subject)
       roots.add(root)
-      for (const version of this.subjects.get(subject)?.values() ?? [])
+      for (const version of this.subjects.get(subject)?.values() ?? []) {
         for (const name of referencesOf(version)) pending.add(name)
+      }
     }
   }
 
@@ -188,8 +195,9 @@ export class RuleState {
    */
   #evictionOrder(): string[] {
     const totals = new Map<string, number>()
-    for (const { bytes, roots } of this.#required.values())
+    for (const { bytes, roots } of this.#required.values()) {
       for (const root of roots) totals.set(root, (totals.get(root) ?? 0) + bytes)
+    }
     return Array.from(this.#required, ([subject, { bytes, roots }]) => ({
       subject,
       bytes,

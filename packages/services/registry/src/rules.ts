@@ -95,8 +95,9 @@ export class SchemaRules {
 
   apply(key: string, value: string | null, timestamp: number): void {
     this.#state.apply(key, value, timestamp)
-    if (value?.includes(ENFORCE) === true && key.includes('"SCHEMA"'))
+    if (value?.includes(ENFORCE) === true && key.includes('"SCHEMA"')) {
       checkEnforcement((JSON.parse(value) as Version).metadata)
+    }
   }
 
   successor(): SchemaRules | null {
@@ -169,8 +170,9 @@ export class SchemaRules {
       if (bytes === null) return null
       const [header = null, ...others] = record.headers.filter(({ key }) => key === headerKey).map(({ value }) => value)
       // Some clients use the first header, and others the last.
-      if (others.some((one) => (one === null ? header !== null : header?.equals(one) !== true)))
+      if (others.some((one) => (one === null ? header !== null : header?.equals(one) !== true))) {
         return `${refused}, because it has different headers ${headerKey}`
+      }
       const named = namedSchema(bytes, header)
       if (named === null) return `${refused}, because it does not begin with the id of a schema of ${subject}`
       const name = named.frame.schema

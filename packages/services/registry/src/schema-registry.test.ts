@@ -103,7 +103,9 @@ describe('the registry', () => {
     await call('PUT', '/config', { compatibility: 'FULL' })
     const keys: string[] = []
     const consumer = kafka.consumer({ topics: ['shared'], autoOffsetReset: 'earliest' })
-    for await (const one of consumer) if (keys.push(String(one.key)) === 5) break
+    for await (const one of consumer) {
+      if (keys.push(String(one.key)) === 5) break
+    }
     expect(keys).toEqual([global, key, unknown, key.replace('3', '4'), global])
   })
 

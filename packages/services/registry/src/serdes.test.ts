@@ -47,8 +47,9 @@ describe('the registry of a client', () => {
     await other.producer({ transactionalId: 'other' }).transact((tx) => tx.send(shared, { value: { n: 2 } }))
     await second.close()
     const ids: number[] = []
-    for await (const record of kafka.consumer({ topics: ['shared'], autoOffsetReset: 'earliest' }))
+    for await (const record of kafka.consumer({ topics: ['shared'], autoOffsetReset: 'earliest' })) {
       if (ids.push(record.value!.readInt32BE(1)) === 2) break
+    }
     expect(ids[0]).toBeGreaterThan(1)
     expect(ids[1]).toBe(1)
   })

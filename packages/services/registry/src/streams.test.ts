@@ -151,10 +151,11 @@ const INPUTS = [
 async function inDriver(format: Format): Promise<unknown[]> {
   const { topics, names, topology } = shop(format)
   const driver = new TopologyTestDriver(topology)
-  for (const [name, key, value, timestamp] of INPUTS)
+  for (const [name, key, value, timestamp] of INPUTS) {
     await driver
       .createInputTopic(topics[name] as typeof topics.sales)
       .pipeInput(key as never, value as never, { timestamp })
+  }
   const results = await driver.createOutputTopic(topics.out).readKeyValuesToList()
   expect(new Set(results.map(([name]) => name))).toEqual(new Set(names))
   return results
@@ -212,8 +213,9 @@ it('restores all stores whose records have the ids of other subjects', async () 
   void reader.run({ eachRecord: ({ key, value }) => void results.set(key!, `${results.get(key!) ?? ''}${value}`) })
   const producer = kafka.producer()
   const send = async ({ topics }: typeof old, inputs: readonly (typeof INPUTS)[number][]): Promise<void> => {
-    for (const [name, key, value, timestamp] of inputs)
+    for (const [name, key, value, timestamp] of inputs) {
       await producer.send(topics[name] as typeof topics.sales, { key: key as never, value: value as never, timestamp })
+    }
   }
   await send(old, INPUTS.slice(0, 6))
   const first = start(old.topology, { applicationId: 'shop' })

@@ -77,17 +77,20 @@ async function withSecuredRegistry(fault?: Fault) {
 describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
   it('a declaration has an owner, and cannot shadow the topic of another user', async () => {
     const { sql, bob, kafka, registry, acls, aclOf } = await withBob(['read scratch', 'write payments'])
-    for (const name of ['payments', '`payments`'])
+    for (const name of ['payments', '`payments`']) {
       await expect(bob.execute(declare(name, 'scratch'))).rejects.toThrow('would shadow')
+    }
     await sql.execute(declare('pay', 'payments'))
-    for (const statement of [declare('pay', 'scratch', 'create or replace'), 'drop stream pay'])
+    for (const statement of [declare('pay', 'scratch', 'create or replace'), 'drop stream pay']) {
       await expect(bob.execute(statement)).rejects.toThrow('belongs to another user')
+    }
 
     await bob.execute(declare('later', 'scratch'))
     await kafka.producer().send('later', { value: '{"text":"real"}' })
     await expect(rowsOf(sql, 'select * from later')).rejects.toThrow('ambiguous')
-    for (const statement of ["insert into later values ('x')", 'create stream c as select * from later'])
+    for (const statement of ["insert into later values ('x')", 'create stream c as select * from later']) {
       await expect(sql.execute(statement)).rejects.toThrow('ambiguous')
+    }
     // The command line and MCP run queries themselves, with the server's catalog.
     const catalog = Catalog.of(
       (await sql.sources()).map((source) => ({ type: 'create', source, query: null, replaces: false })),
@@ -103,8 +106,9 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
   it('reveals neither the columns nor the status of a hidden stream, and changes no control topic', async () => {
     const { sql, bob, first } = await withBob(['read scratch'])
     await sql.execute(declare('pay', 'payments') + declare('commands', '_sql-commands'))
-    for (const statement of ['insert into pay (x) values (1)', 'explain insert into pay select 1 as x from scratch'])
+    for (const statement of ['insert into pay (x) values (1)', 'explain insert into pay select 1 as x from scratch']) {
       await expect(bob.execute(statement)).rejects.toMatchObject({ code: 40_301 })
+    }
     const statusFor = async (user: string): Promise<number> =>
       (
         await fetch(`${first.url}/status/stream/PAY/create`, {
@@ -117,8 +121,9 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
       'insert into commands select * from pay',
       "create stream c with (kafka_topic = 'connect-configs') as select * from pay",
       'drop stream commands delete topic',
-    ])
+    ]) {
       await expect(sql.execute(statement)).rejects.toThrow('control topic')
+    }
   })
 
   it('a persistent query stops while its author lacks a permission, also after a restart', async () => {
@@ -205,7 +210,9 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
       // Only the owner may register a version without this tag.
       await register({ name: 'card', type: 'string', 'confluent:tags': ['PII'] })
       await expect(bob.execute("insert into pay values ('a')")).rejects.toThrow('403')
-      if (isDeleted) for (const query of ['', '?permanent=true']) await registry.call('DELETE', `${versions}/1${query}`)
+      if (isDeleted) {
+        for (const query of ['', '?permanent=true']) await registry.call('DELETE', `${versions}/1${query}`)
+      }
       await kafka.producer().send('scratch', { value: '{"text":"a"}' })
       if (isDeleted) {
         await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('no version of payments-value')
@@ -422,8 +429,9 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
       expect(await rowsOf(sql, `select * from ${name}`, UNMASK)).toEqual([{ text: 'secret' }])
     }
     await bob.execute(declare('pay', 'payments'))
-    for (const name of ['payments', 'pay'])
+    for (const name of ['payments', 'pay']) {
       await expect(rowsOf(bob, `select * from ${name}`)).rejects.toThrow('encrypted')
+    }
     expect(await rowsOf(bob, "select * from scratch where text = 'secret'")).toEqual([])
   })
 })

@@ -35,8 +35,9 @@ it.each([{ queryBytes: 200_000 }, { allQueriesBytes: 200_000 }])('ends a query b
     'select n, count(*) from a group by n',
     'select * from a order by n',
     'select b.n from b join a on b.n = a.n',
-  ])
+  ]) {
     await expect(rowsOf(sql, select)).rejects.toThrow('memory')
+  }
   expect(await rowsOf(sql, 'select n from b')).toEqual([{ n: 0 }])
 })
 

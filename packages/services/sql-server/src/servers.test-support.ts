@@ -35,7 +35,9 @@ export function clientOf({ url }: { readonly url: string }, name: string, passwo
 
 export async function rowsOf(sql: SqlClient, select: string, options?: CallOptions): Promise<Row[]> {
   const rows: Row[] = []
-  for await (const event of sql.query(select, options)) if (event.type === 'rows') rows.push(...event.rows)
+  for await (const event of sql.query(select, options)) {
+    if (event.type === 'rows') rows.push(...event.rows)
+  }
   return rows
 }
 

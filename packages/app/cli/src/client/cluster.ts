@@ -142,8 +142,9 @@ export async function unresolvedPropertiesOf({
   const properties = new Map(
     profile === undefined && hasExplicitCluster ? [] : Object.entries(await profileProperties(profile)),
   )
-  if (fromEnvironment !== undefined && profile === undefined)
+  if (fromEnvironment !== undefined && profile === undefined) {
     overrideProperty(properties, 'bootstrap.servers', fromEnvironment)
+  }
   if (config !== undefined) {
     const { readProperties } = await import('../node/config-file.ts')
     for (const [key, value] of await readProperties(config)) overrideProperty(properties, key, value)

@@ -82,7 +82,9 @@ export async function clientOptionsOf({ options, oidc }: ChosenCluster): Promise
       throw usageError('single sign-on does not support sasl.oauthbearer.extensions')
     }
     properties.set('security.protocol', protocol)
-    for (const key of properties.keys()) if (key.startsWith('sasl.')) properties.delete(key)
+    for (const key of properties.keys()) {
+      if (key.startsWith('sasl.')) properties.delete(key)
+    }
   }
   return (await clusterOf(properties)).options
 }

@@ -23,7 +23,9 @@ export async function kafkaOptionsOf(properties: ReadonlyMap<string, string>): P
   const resolved = await resolveOwnReferences(properties)
   const clientProperties = new Map(resolved)
   for (const key of Object.values(CONSOLE_URLS)) clientProperties.delete(key)
-  for (const key of resolved.keys()) if (key.startsWith(CONSOLE_OIDC_PREFIX)) clientProperties.delete(key)
+  for (const key of resolved.keys()) {
+    if (key.startsWith(CONSOLE_OIDC_PREFIX)) clientProperties.delete(key)
+  }
   try {
     return await convert(clientProperties, {
       loginPolicy: 'trusted',

@@ -132,8 +132,9 @@ class RecordScanner {
     if (result.kind === 'decoded') this.scans[part].add(result.value, result.writer)
     if (result.kind === 'lookup-failed' && isLikelySchema(schemaRef)) {
       const { status, retriable, message } = result.error
-      if (retriable || (status !== null && status !== 404))
+      if (retriable || (status !== null && status !== 404)) {
         this.failure = `${message}. Name the registry with --registry URL`
+      }
     }
     return result.kind === 'decoded'
   }

@@ -55,9 +55,12 @@ export class SchemaRecords {
     const cause = `${kind} ${'rule' in error ? error.rule : 'status' in error && error.status}`
     if (this.#reportedCauses.has(cause)) return
     this.#reportedCauses.add(cause)
-    if (kind === 'rule-failed') note(`Some records are shown as they are stored, because ${error.message}`)
-    else if (kind === 'malformed')
+    if (kind === 'rule-failed') {
+      note(`Some records are shown as they are stored, because ${error.message}`)
+    } else if (kind === 'malformed') {
       note(`Some records are shown as bytes, because they do not match their schema: ${error.message}`)
-    else note(`Some records seem to have a schema, but ${error.message}. Name the registry with --registry URL.`)
+    } else {
+      note(`Some records seem to have a schema, but ${error.message}. Name the registry with --registry URL.`)
+    }
   }
 }

@@ -35,9 +35,11 @@ export async function formatsOf(topics: readonly string[], options: Options): Pr
   for (const topic of topics) {
     const format = await formatOf(topic, sources)
     const why = isWorkerCluster ? 'it has no records that you may read' : 'name the brokers of the worker with -b'
-    if (format !== null) formats.set(topic, format)
-    else
+    if (format !== null) {
+      formats.set(topic, format)
+    } else {
       process.stderr.write(`warning: the format of ${topic} is unknown, so the sink expects JSON or strings: ${why}\n`)
+    }
   }
   return formats
 }

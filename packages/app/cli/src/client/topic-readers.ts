@@ -16,7 +16,9 @@ export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[
   const { groups } = kafka.admin()
   const fetchSubscriptions = async (group: string): Promise<(Reader & { topic: string })[]> => {
     const { succeeded, failed } = await partial(groups.describe(group))
-    for (const error of failed.values()) if (!isHidden(error)) throw error
+    for (const error of failed.values()) {
+      if (!isHidden(error)) throw error
+    }
     if (succeeded.length === 0) return []
     const { state, members } = succeeded[0]!
     const assigned = members.flatMap(({ clientId, assignment }) => assignment.map(({ topic }) => ({ topic, clientId })))
@@ -32,8 +34,9 @@ export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[
     .filter(({ protocolType }) => CONSUMER_PROTOCOL_TYPES.has(protocolType))
     .map((one) => one.groupId)
   const subscriptions = []
-  for (let at = 0; at < ids.length; at += DESCRIBE_CONCURRENCY)
+  for (let at = 0; at < ids.length; at += DESCRIBE_CONCURRENCY) {
     subscriptions.push(...(await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(fetchSubscriptions))).flat())
+  }
   return Map.groupBy(subscriptions, ({ topic }) => topic)
 }
 

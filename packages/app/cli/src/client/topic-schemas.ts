@@ -147,8 +147,9 @@ async function encoderOf(
   const isString = root !== undefined && isStringSchema({ known, message: root })
   const encodeText = (text: string): PendingWrite => {
     // A field that is null gives the record no key, so this text comes from a string.
-    if (part === 'key' && options.keyField !== undefined && text === 'null')
+    if (part === 'key' && options.keyField !== undefined && text === 'null') {
       return encodeJsonText('"null"', id, known, message)
+    }
     // A union, or a JSON Schema without `type`, would accept an invalid object as a string.
     const isJson = text.trimStart().startsWith('{') ? !isString : part === 'value' && options.hasJsonValues
     return (isJson ? encodeJsonText : encodePrintedText)(text, id, known, message)
@@ -171,10 +172,11 @@ async function encoderOf(
         dlqTopics,
       })
     } catch (error) {
-      if (error instanceof SchemaError)
+      if (error instanceof SchemaError) {
         throw new CliError(`the ${part} is not sent: ${error.message}`, {
           exitCode: error instanceof RuleError ? 2 : 1,
         })
+      }
       const hint = text === '' && part === 'value' ? 'For tombstones, add -Z' : remedy
       const reason = error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message
       throw new CliError(`the ${part} does not fit the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })

@@ -59,8 +59,9 @@ async function run(options: ApplyOptions): Promise<void> {
 }
 
 function show(plan: Plan, { output }: ApplyOptions): void {
-  if (output === 'table') print(planText(plan))
-  else {
+  if (output === 'table') {
+    print(planText(plan))
+  } else {
     printRows<Change>(plan.changes, output, {
       ACTION: (row) => row.action,
       KIND: (row) => row.kind,

@@ -15,7 +15,9 @@ it('shows who has produced and consumed, on all brokers and also without a group
   await producer.send('other', { value: 'x' })
   const consumer = spy.consumer()
   consumer.assign([{ topic: 'payments', partition: 0, offset: 1 }])
-  for await (const { offset } of consumer) if (offset === 2) break
+  for await (const { offset } of consumer) {
+    if (offset === 2) break
+  }
 
   const uses = async () =>
     (JSON.parse(await audit('--topic', 'payments', '-o', 'json')) as { action: string }[]).toSorted((a, b) =>

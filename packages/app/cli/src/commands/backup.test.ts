@@ -139,8 +139,9 @@ it('prunes, checks the schema ids of a single topic, and exits with 10 if a rest
   await using kafka = new Kafka({ brokers: source.brokers })
   await kafka.producer().send('orders', { value: Buffer.from([0, 0, 0, 0, 1, 14]) })
   await kafka.admin().users.setPassword('ada', { password: 'secret' })
-  for (let count = 0; count < 2; count++)
+  for (let count = 0; count < 2; count++) {
     await output('backup', 'create', url, '--throttle', '10MB/s', '-b', source.bootstrapServers)
+  }
   expect((await run('backup', 'prune', url, '--keep-last', '1', '--dry-run')).err).toMatch(
     /1 run.*Nothing was changed/s,
   )

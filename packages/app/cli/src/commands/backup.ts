@@ -147,12 +147,14 @@ async function create(url: string, options: TransferOptions & { exclude?: string
 
 async function restore(url: string, options: RestoreOptions): Promise<void> {
   const { topic } = options
-  if (topic === undefined && (options.as !== undefined || options.schemasTopic !== undefined || !options.schemaCheck))
+  if (topic === undefined && (options.as !== undefined || options.schemasTopic !== undefined || !options.schemaCheck)) {
     throw new CliError('--as, --schemas-topic and --no-schema-check require --topic', { exitCode: 2 })
-  if (topic !== undefined && options.keyGeneration !== undefined)
+  }
+  if (topic !== undefined && options.keyGeneration !== undefined) {
     throw new CliError('--topic restores no encryption keys, so it cannot be used with --key-generation', {
       exitCode: 2,
     })
+  }
   const atMs = options.at === undefined ? undefined : parseTime(options.at, Date.now()).getTime()
   const result = await withStore(url, false, (store, observer) => {
     const common = { ...options, atMs, bytesPerSecond: options.throttle, ...observer }
@@ -168,10 +170,13 @@ async function restore(url: string, options: RestoreOptions): Promise<void> {
   }
   const what = `${pluralize(result.topics, 'topic')} as of ${iso(result.atMs)}`
   failIfIncomplete(`the restore of ${what} has finished, but is incomplete`, result.problems)
-  if (result.wasComplete) note(`Nothing was changed: an earlier restore has restored ${what}.`)
-  else if (result.uncertainties.length > 0)
+  if (result.wasComplete) {
+    note(`Nothing was changed: an earlier restore has restored ${what}.`)
+  } else if (result.uncertainties.length > 0) {
     note(`The restore of ${what} has finished, but may not be exact. See the warnings above.`)
-  else note(`Restored ${what}.`)
+  } else {
+    note(`Restored ${what}.`)
+  }
 }
 
 async function verify(url: string, { throttle }: { throttle?: number }): Promise<void> {
@@ -179,8 +184,9 @@ async function verify(url: string, { throttle }: { throttle?: number }): Promise
     verifyBackup(store, nodeWorld({}).clock, { bytesPerSecond: throttle, ...observer }),
   )
   for (const problem of problems) note(problem)
-  if (problems.length > 0)
+  if (problems.length > 0) {
     throw new CliError(`the backup has ${pluralize(problems.length, 'damaged or missing object')}`)
+  }
   const last = runs.at(-1)!
   const incomplete = runs.slice(0, -1).filter((run) => run.problems.length > 0)
   for (const run of incomplete) note(`Warning: run ${run.run} is incomplete: ${run.problems.join('; ')}.`)
@@ -200,8 +206,9 @@ async function prune(
     note(
       `To delete: ${pluralize(runs, 'run')}, ${pluralize(objects, 'object')}, ${formatCompact(bytes)} bytes. The oldest remaining run is from ${iso(earliestMs)}.`,
     )
-    if (expiredTopics.length > 0)
+    if (expiredTopics.length > 0) {
       note(`This includes the last copy of these deleted, recreated or excluded topics: ${expiredTopics.join(', ')}.`)
+    }
     return confirmChange('Earlier times can no longer be restored', options)
   }
   const { runs, objects } = await withStore(url, !dryRun, (store, observer) =>
@@ -219,8 +226,9 @@ async function prune(
 }
 
 function failIfIncomplete(summary: string, problems: readonly string[]): void {
-  if (problems.length > 0)
+  if (problems.length > 0) {
     throw new CliError([`${summary}:`, ...problems].join('\n  '), { exitCode: UNHEALTHY_EXIT_CODE })
+  }
 }
 
 function parseRate(text: string): number {
@@ -251,8 +259,11 @@ function addKeyCommands(withUrl: (name: string, description: string) => Command)
         const world = nodeWorld({})
         const keys = (await listBackupKeys(store, world)).filter((key) => fingerprints.includes(key.fingerprint))
         note(table(keys, KEY_COLUMNS))
-        if (!(await confirmChange('Without another copy of these keys, their records can never be decrypted', options)))
+        if (
+          !(await confirmChange('Without another copy of these keys, their records can never be decrypted', options))
+        ) {
           return
+        }
         await eraseBackupKeys(store, world, fingerprints)
         note(`Erased ${pluralize(keys.length, 'key')}.`)
       }),

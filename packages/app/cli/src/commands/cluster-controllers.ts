@@ -59,8 +59,9 @@ async function addController(kafka: Kafka, id: number, options: Options): Promis
   if (address === undefined) {
     throw new CliError(`add --endpoint HOST:PORT, the controller listener of node ${id}`, { exitCode: 2 })
   }
-  if (existingVoter !== undefined)
+  if (existingVoter !== undefined) {
     print(`The voter ${id} with the directory ${existingVoter.directoryId} will be removed. It never votes again.\n`)
+  }
   print(`Controller ${id} at ${formatAddress(address)} with the directory ${added.directoryId} will be a voter.\n`)
   showVoters(quorum, [...quorum.voters.filter((voter) => voter !== existingVoter), added])
   if (!(await confirmChange(`controller ${id} will vote`, options))) return
@@ -97,8 +98,9 @@ async function removeNode(kafka: Kafka, id: number, options: Options): Promise<v
   const broker = brokers.find((one) => one.id === id)
   const voter = quorum.voters.find(({ nodeId }) => nodeId === id)
   await requireDrained(kafka, id)
-  if (broker === undefined && voter === undefined)
+  if (broker === undefined && voter === undefined) {
     throw new CliError(`there is no node ${id}. \`ottla cluster info\` shows all`, { exitCode: 3 })
+  }
   const isRunning = broker?.isFenced === false || !(await stopsFetching(kafka, id))
   if (isRunning) throw new CliError(`node ${id} is running. Stop it first, so that it cannot join again`)
   if (voter !== undefined) {
@@ -136,10 +138,11 @@ function isFollowing(quorum: Quorum, id: number): boolean {
 async function requireDrained(kafka: Kafka, id: number): Promise<void> {
   const topics = await kafka.admin().topics.list({ internal: true })
   const held = topics.flatMap(({ partitions }) => partitions).filter(({ replicas }) => replicas.includes(id))
-  if (held.length > 0)
+  if (held.length > 0) {
     throw new CliError(
       `broker ${id} still holds ${pluralize(held.length, 'replica')}. Run \`ottla cluster drain ${id}\` first`,
     )
+  }
 }
 
 /** Throws CliError if these voters would have no majority. Nothing could undo such a change. */

@@ -48,8 +48,9 @@ export function addDrain(command: Command): void {
       await planAndMove(options, (brokers, partitions) => {
         const isKnown =
           brokers.some((broker) => broker.id === id) || partitions.some((one) => one.replicas.includes(id))
-        if (!isKnown)
+        if (!isKnown) {
           throw new CliError(`there is no broker ${text}. \`ottla cluster info\` shows all`, { exitCode: 3 })
+        }
         return planDrain(liveBrokers(brokers), partitions, id)
       })
     })
@@ -74,8 +75,9 @@ async function planAndMove(options: MoveOptions, plan: Planner): Promise<void> {
     const moves = plan(brokers, partitions)
     if (moves.length === 0) {
       note('There is nothing to move.')
-      if (options.dryRun !== true && (await removeThrottle(kafka.admin())))
+      if (options.dryRun !== true && (await removeThrottle(kafka.admin()))) {
         note('Removed the throttle of an earlier run.')
+      }
       return
     }
     const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)

@@ -55,8 +55,9 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
   const sizes = await Promise.all(
     brokers.map(async ({ id, isFenced }) => (isFenced ? null : await fetchLogBytes(kafka, id))),
   )
-  if (sizes.includes('unavailable'))
+  if (sizes.includes('unavailable')) {
     note('Sizes are unknown: the cluster lacks DescribeLogDirs, or denies it to this user.')
+  }
   const partitions = topics.flatMap((topic) => topic.partitions)
   const rows = brokers.map((broker, at) => ({
     ...broker,

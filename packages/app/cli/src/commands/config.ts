@@ -86,7 +86,9 @@ async function change(
   const isDefault = resource.type === 'broker' && resource.name === ''
   if (values.size > 0 && !isDefault) {
     const known = new Set([...values.keys(), ...(resource.type === 'broker' ? DYNAMIC_ONLY_BROKER_KEYS : [])])
-    for (const key of keys) if (!known.has(key)) throw unknownKey(key, resource, [...known])
+    for (const key of keys) {
+      if (!known.has(key)) throw unknownKey(key, resource, [...known])
+    }
   }
   await configs.change(resource, { set: Object.fromEntries(set), reset }, { validateOnly: dryRun === true })
   for (const key of keys) print(`${key}: ${values.get(key) ?? 'not set'} -> ${set.get(key) ?? 'default'}\n`)

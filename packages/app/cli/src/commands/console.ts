@@ -60,8 +60,9 @@ Examples:
   ottla console -b eu=kafka-eu:9092 -b us=kafka-us:9092`,
     )
     .action(serveConsole)
-  for (const option of command.options)
+  for (const option of command.options) {
     if (option.long === '--brokers' || option.long === '--profile') option.argParser(collect)
+  }
 }
 
 /** The demo uses its topics right after creating them, when Apache Kafka may still report them as unknown. */

@@ -118,7 +118,9 @@ async function createTopicsAndFindLeader(
   await using kafka = new Kafka({ brokers: brokers.map(({ kafka: address }) => address), logger: 'error' })
   const admin = kafka.admin()
   const { failed } = await partial(admin.topics.create(topics))
-  for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+  for (const error of failed.values()) {
+    if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+  }
   for (;;) {
     const { succeeded } = await partial(admin.topics.describe(topics[0]!.name))
     const leader = brokers.find(({ id }) => id === succeeded[0]?.partitions[0]!.leader)

@@ -195,7 +195,9 @@ async function redrive(kafka: Kafka, topic: string, options: RedriveCommandOptio
       result = await deadLetters.redrive(topic, choice)
       print(`redrove ${describeRedrive(result)}\n`)
     }
-  } else if (result.skipped.length === 0) print(`redrove 0 records: no records are pending in ${topic}\n`)
+  } else if (result.skipped.length === 0) {
+    print(`redrove 0 records: no records are pending in ${topic}\n`)
+  }
   if (result.skipped.length === 0) return
   const lines = result.skipped.map(
     ({ reason, records }) => `${pluralize(records, 'record')} cannot be redriven. ${escapeControls(reason)}.`,

@@ -38,8 +38,9 @@ const connect = ({ brokers, registryUrl: url }: Cluster): Kafka =>
 async function streetsIn(cluster: Cluster, count: number): Promise<unknown[]> {
   await using kafka = connect(cluster)
   const streets: unknown[] = []
-  for await (const { value } of kafka.consumer({ topics: [orders], autoOffsetReset: 'earliest' }))
+  for await (const { value } of kafka.consumer({ topics: [orders], autoOffsetReset: 'earliest' })) {
     if (streets.push((value as { street: unknown }).street) === count) break
+  }
   return streets
 }
 
@@ -58,8 +59,9 @@ function watchFiles(names: readonly string[], backup: string): (text: string) =>
   const [nodes, buckets] = [vi.spyOn(KafkaNode, 'start'), vi.spyOn(SimBucket.prototype, 'connect')]
   return async (text) => {
     const places = new Map<string, Buffer[]>()
-    for (const [index, name] of names.entries())
+    for (const [index, name] of names.entries()) {
       places.set(name, await filesOf(nodes.mock.calls[index]![0].world.disk, ''))
+    }
     places.set(
       'bucket',
       (buckets.mock.contexts as SimBucket[]).flatMap(({ objects }) => [...objects.values()]),
@@ -136,8 +138,9 @@ it('no file contains the key or its values after the reported deadline', { timeo
 
   const endMs = Math.max(...rows.map((row) => Date.parse(row['until'] ?? '1970')))
   while (kafka.engine.world.clock.now() < endMs) await advance()
-  for (const text of [key, 'ada street', 'ada profile', 'ada visit'])
+  for (const text of [key, 'ada street', 'ada profile', 'ada visit']) {
     await expect.poll(() => placesOf(text), { ...LONG_TIMEOUT, message: text }).toEqual([])
+  }
   expect(await placesOf('adam profile')).toEqual(['source', 'mirror'])
 
   await using later = connect(source)
@@ -160,8 +163,9 @@ it('reports no deadline where a tombstone may not help, and lists failures', asy
     ],
   })
   await using kafka = connect(cluster)
-  for (const name of ['app-store-changelog', 'forever', 'lazy', 'products'])
+  for (const name of ['app-store-changelog', 'forever', 'lazy', 'products']) {
     await kafka.producer().send(name, { key: 'ada', value: 'v' })
+  }
   const args = ['--topics', '[^p].*', '--yes', '--backup', scratchDir(), '-o', 'json']
   const { code, out } = await run('erase', 'ada', ...args, ...at(cluster))
   expect(code).toBe(1)

@@ -32,8 +32,9 @@ export function kafka(command: Command): void {
     )
     .action(async (name: string, args: string[]) => {
       const load = TOOLS[name]
-      if (load === undefined)
+      if (load === undefined) {
         command.error(`error: there is no tool ${name}. The tools are: ${Object.keys(TOOLS).join(', ')}`)
+      }
       const tool = await load()
       if (args.some((argument) => argument === '--help' || argument === '-h')) {
         const options = [

@@ -60,8 +60,9 @@ Examples:
 async function serve(options: Options): Promise<void> {
   const maxResultBytes = Number(options.maxResultBytes)
   const timeoutMs = durationOf(options.timeout)
-  if (!Number.isInteger(maxResultBytes) || maxResultBytes < 1000 || maxResultBytes > 10_000_000)
+  if (!Number.isInteger(maxResultBytes) || maxResultBytes < 1000 || maxResultBytes > 10_000_000) {
     throw new CliError('--max-result-bytes must be a number from 1000 to 10000000', { exitCode: 2 })
+  }
   if (timeoutMs < 1 || timeoutMs > 3_600_000) throw new CliError('--timeout must be from 1ms to 1h', { exitCode: 2 })
   const list = (one: string | undefined): string[] => (one === undefined ? [] : [one])
   const [chosen] = await selectClusters({

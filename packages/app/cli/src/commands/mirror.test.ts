@@ -26,8 +26,9 @@ it('mirrors, verifies, fails over and fails back', { timeout: 60_000 }, async ()
   expect((await runWith('x\n', 'produce', 'orders', ...b)).err).toContain(`read-only mirror of ${a[1]}`)
   expect(await output('mirror', 'verify', 'dr', ...b)).toMatch(/orders +0 +0 +2 +\d +0 +0 +ok/)
 
-  for (const command of ['promote', 'failover'])
+  for (const command of ['promote', 'failover']) {
     expect(await output('mirror', command, 'dr', '--dry-run', ...b)).toContain('the mirror has no --groups')
+  }
   expect(await run('mirror', 'failover', 'dr', ...b)).toMatchObject({ code: 2 })
   expect(await output('mirror', 'failover', 'dr', '--yes', ...b)).toContain('The last known lag is 0 records')
   await using kafka = new Kafka({ brokers: next.brokers })

@@ -71,8 +71,9 @@ export function produce(command: Command): void {
       const toRecord = recordParser(options)
       const configs = Object.fromEntries(resolveUnits(parseKeyValues('-c', options.topicConfig)))
       const input = { file: file ?? '-', format }
-      if (file === undefined && process.stdin.isTTY && options.quiet !== true)
+      if (file === undefined && process.stdin.isTTY && options.quiet !== true) {
         note('Each line becomes a record. Press Ctrl-D to finish.')
+      }
       if (options.dryRun === true) return await preview(readRows(input.file, format, options), toRecord)
       await withKafka(options, (kafka) => send(kafka, { topic, configs }, input, toRecord, options), {
         missingTopicTimeoutMs: TOPIC_CREATION_TIMEOUT_MS,
@@ -149,8 +150,9 @@ function chooseFormat(file: string | undefined, options: ProduceOptions): InputF
     ['--key-field and --timestamp-field', usesFields, ['csv', 'tsv', 'json', 'ndjson']],
   ]
   for (const [names, isGiven, formats] of uses) {
-    if (isGiven && !formats.includes(format))
+    if (isGiven && !formats.includes(format)) {
       throw inputError(`${names} can only be used with --format ${formats.join(' or ')}`)
+    }
   }
   if (options.timestampFormat !== undefined && options.timestampField === undefined) {
     throw inputError('--timestamp-format requires --timestamp-field')
@@ -170,17 +172,19 @@ async function send(
     options.raw === true
       ? NO_SCHEMAS
       : await (await import('../client/topic-schemas.ts')).schemasOf(kafka, topic, { ...options, hasJsonValues })
-  if (options.message !== undefined && schemas.valueSchemaType !== 'PROTOBUF')
+  if (options.message !== undefined && schemas.valueSchemaType !== 'PROTOBUF') {
     throw inputError(
       `--message requires a Protobuf schema in the subject ${topic}-value, and cannot be used with --raw`,
     )
+  }
   // With --json, the columns describe a whole record and not its value.
   const rows = readRows(file, format, options.json === true ? options : { ...options, schemaColumns: schemas.columns })
   const skipped = options.skip ?? (file === '-' ? undefined : 0)
   const timestamps = new TimestampCheck(kafka, topic)
   const prepareTopic = async (): Promise<void> => {
-    if (options.topicConfig.length > 0)
+    if (options.topicConfig.length > 0) {
       await (await import('../produce/ensure-topic.ts')).ensureTopic(kafka, topic, configs)
+    }
   }
   const onStored = ({ timestamp }: ProducerRecord): void => {
     if (typeof timestamp === 'number' && timestamp >= 0) timestamps.observe(timestamp)
@@ -241,8 +245,9 @@ function recordParser(options: ProduceOptions): RecordParser {
   }
   const valueOf = (text: string): string | null => (text === '' && tombstone === true ? null : text)
   const readFields = fieldReader(options)
-  if (keyDelimiter === undefined)
+  if (keyDelimiter === undefined) {
     return (line) => ({ key, value: valueOf(line), headers, ...partitionOverride, ...readFields(line) })
+  }
   return (line) => {
     const at = line.indexOf(keyDelimiter)
     if (at < 0) throw new CliError(`the line "${line.slice(0, 80)}" has no "${keyDelimiter}" between key and value`)

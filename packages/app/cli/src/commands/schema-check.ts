@@ -47,8 +47,9 @@ async function schemasOf(
     if (schemas.length > 0) return schemas
     throw new CliError(`${project ?? PROJECT_FILE} has no schema to check`, { exitCode: 2 })
   }
-  if (file === undefined || project !== undefined)
+  if (file === undefined || project !== undefined) {
     throw new CliError('specify a subject and its schema file, or use -f with a project file', { exitCode: 2 })
+  }
   const { schemaType, schema } = await readSchemaFile(file)
   return [{ location: file, subject, schemaType, schema: formats[schemaType]!.parse(schema, []), references: [] }]
 }
@@ -58,8 +59,9 @@ async function refuseTopicName(name: string, options: RegistryOption): Promise<v
   const registry = await registryOf(options)
   const subjects = await registry.call<string[]>('GET', '/subjects')
   const meant = subjects.filter((one) => one === `${name}-value` || one === `${name}-key`)
-  if (meant.length > 0)
+  if (meant.length > 0) {
     throw new CliError(`there is no subject ${name}. Did you mean ${meant.join(' or ')}?`, { exitCode: 3 })
+  }
 }
 
 function canBreak({ refusal, oldReaders, newReaders }: SchemaCheck): boolean {

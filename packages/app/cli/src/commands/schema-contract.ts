@@ -28,8 +28,9 @@ export function addContract(command: Command): void {
   withRegistry(
     command.command('keys').description('creates missing data keys, and rotates expired ones').argument('<subject>'),
   ).action(async (subject: string, options: RegistryOption) => {
-    if (!(await createDataKeys(await registryOf(options), subject)))
+    if (!(await createDataKeys(await registryOf(options), subject))) {
       throw new CliError(`${subject} has no rule that encrypts`)
+    }
     print(`${subject} has its data keys\n`)
   })
   withOutput(withRegistry(command.command('tag').description("lists fields and their tags, or sets a field's tags")))
@@ -57,13 +58,15 @@ export function addContract(command: Command): void {
           })
           return
         }
-        if ((given.length === 0) !== (options.remove === true))
+        if ((given.length === 0) !== (options.remove === true)) {
           throw new CliError('specify either tags for the field or --remove', { exitCode: 2 })
+        }
         const { [field]: old, ...others } = (await versionOf(registry, subject)).metadata?.tags ?? {}
-        if (given.length === 0 && old === undefined)
+        if (given.length === 0 && old === undefined) {
           throw new CliError(
             `the metadata of ${subject} has no tag for ${field}. To remove an inline tag, edit the schema itself`,
           )
+        }
         await change(registry, subject, { tags: given.length === 0 ? others : { ...others, [field]: given } })
       },
     )

@@ -33,8 +33,9 @@ export function addScan(command: Command): void {
     .option('--apply', 'register the proposed tags')
     .action(async (topics: string[], options: ScanOptions) => {
       const records = Number(options.records)
-      if (!Number.isInteger(records) || records < 1 || records > MAX_RECORDS)
+      if (!Number.isInteger(records) || records < 1 || records > MAX_RECORDS) {
         throw new CliError(`--records must be a number from 1 to ${MAX_RECORDS}`, { exitCode: 2 })
+      }
       await withKafka(options, (kafka) => withTopicSuggestions(kafka, () => run(kafka, topics, records, options)))
     })
 }
@@ -71,7 +72,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
       else rows.push(...((await applyTags(registry, found).catch(fail)) ?? found))
     }
   }
-  if (rows.length > 0 || options.output !== 'table')
+  if (rows.length > 0 || options.output !== 'table') {
     printRows(rows, options.output, {
       SUBJECT: (row) => row.subject,
       FIELD: (row) => row.field,
@@ -80,12 +81,14 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
       TAG: (row) => row.tag,
       STATE: (row) => row.state,
     })
+  }
   const read = [...samples.values()].reduce((sum, one) => sum + one.records, 0)
   const fields = new Set(rows.map(({ subject, field }) => `${subject} ${field}`)).size
   note(`Found ${pluralize(fields, 'field')} in ${pluralize(read, 'record')} of ${pluralize(topics.length, 'topic')}.`)
   advise(rows)
-  if (failures.length > 0)
+  if (failures.length > 0) {
     throw new CliError(`the scan is not complete:\n  ${failures.map(escapeControls).join('\n  ')}`)
+  }
 }
 
 async function rowsOf(
@@ -127,8 +130,9 @@ function advise(rows: readonly Row[]): void {
       'For one field: `ottla schema tag SUBJECT FIELD TAG`. If ottla.yaml declares the schema, write the tags there.',
     )
   }
-  if (rows.some(({ state }) => state === 'no schema' || state === 'not in schema'))
+  if (rows.some(({ state }) => state === 'no schema' || state === 'not in schema')) {
     note(
       'Only schema fields can be tagged. Register a schema that declares the field: `ottla schema register SUBJECT FILE`',
     )
+  }
 }

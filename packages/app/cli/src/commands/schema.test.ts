@@ -113,8 +113,9 @@ describe('ottla produce', () => {
       })
     }
     const records: unknown[] = []
-    for await (const record of kafka.consumer({ topics: [typed], autoOffsetReset: 'earliest' }))
+    for await (const record of kafka.consumer({ topics: [typed], autoOffsetReset: 'earliest' })) {
       if (records.push([record.key, record.value]) === 4) break
+    }
     expect(records).toEqual(Array.from({ length: 4 }, () => ['12', order]))
     await runWith('hello', 'produce', name, '--raw')
     expect(await output('consume', name, '-o', '4', '-e')).toBe('hello\n')

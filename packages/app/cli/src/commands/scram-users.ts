@@ -33,10 +33,11 @@ export async function scramUser(text: string): Promise<MetadataRecord> {
   if (password === undefined && (salted === undefined || saltText === undefined)) {
     throw new CliError("You must supply 'password', or 'salt' and 'saltedpassword', to add-scram")
   }
-  if (hasPlaceholder(password ?? ''))
+  if (hasPlaceholder(password ?? '')) {
     throw new CliError(
       '--add-scram: the password is a placeholder. Config providers do not apply here, so let the shell substitute it',
     )
+  }
   const iterations = Number(values.get('iterations') ?? MIN_ITERATIONS)
   if (!(Number.isInteger(iterations) && iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS)) {
     throw new CliError(`--add-scram: 'iterations' must be from ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`)

@@ -79,11 +79,13 @@ function warnOfMemoryState(reason: string): void {
 function settingsOf(given: readonly string[]): Partial<Record<(typeof LIMITS)[keyof typeof LIMITS], number>> {
   return Object.fromEntries(
     Array.from(parseKeyValues('--set', given), ([key, value]) => {
-      if (!Object.hasOwn(LIMITS, key))
+      if (!Object.hasOwn(LIMITS, key)) {
         throw new CliError(`there is no setting ${key}, only ${Object.keys(LIMITS).join(', ')}`, { exitCode: 2 })
+      }
       const isDisabled = key === 'num.standby.replicas' && value === '0'
-      if (!isDisabled && !/^[1-9]\d{0,14}$/.test(value))
+      if (!isDisabled && !/^[1-9]\d{0,14}$/.test(value)) {
         throw new CliError(`${key} must be a positive integer`, { exitCode: 2 })
+      }
       return [LIMITS[key as keyof typeof LIMITS], Number(value)]
     }),
   )

@@ -99,8 +99,9 @@ function addServer(parent: Command): void {
     .option('--state-dir <path>', 'state directory for persistent queries (default: ~/.local/state/ottla/sql)')
     .option('--set <key=value>', 'set a limit, such as max.persistent.queries=200; may be repeated', collect, [])
     .action(async (options: SqlServerOptions) => {
-      if (parent.options.some((one) => parent.getOptionValueSource(one.attributeName()) === 'cli'))
+      if (parent.options.some((one) => parent.getOptionValueSource(one.attributeName()) === 'cli')) {
         throw new CliError('write the options after `server`', { exitCode: 2 })
+      }
       await (await import('./sql-server.ts')).runSqlServer(options)
     })
 }
@@ -215,10 +216,12 @@ async function execute(
     ...new Set(Array.from(session instanceof Session ? session.running.values() : [], ({ query }) => query.sink.topic)),
   ]
   const last = statements.at(-1)!
-  if (session instanceof Session && options.server !== false && last.type === 'create' && last.select === null)
+  if (session instanceof Session && options.server !== false && last.type === 'create' && last.select === null) {
     note(`There is no SQL server, so ${last.name.text} ends with this command. \`ottla sql server\` keeps declarations`)
-  if (exit) await session.caughtUp()
-  else if (topics.length > 0 && !signal.aborted) {
+  }
+  if (exit) {
+    await session.caughtUp()
+  } else if (topics.length > 0 && !signal.aborted) {
     const names = `${topics.join(' and ')} ${topics.length === 1 ? 'gets' : 'get'}`
     note(`${names} new rows until Ctrl-C. Later, the same command resumes. To see them: \`ottla consume ${topics[0]}\``)
     await once(signal, 'abort')
@@ -233,18 +236,23 @@ async function print(
   options: SqlOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  if (outcome.type === 'query') await show(outcome.query, options, signal)
-  else if (outcome.type === 'entities') for (const entity of outcome.entities) await printEntity(entity, options)
-  else if (outcome.type === 'inspection') {
+  if (outcome.type === 'query') {
+    await show(outcome.query, options, signal)
+  } else if (outcome.type === 'entities') {
+    for (const entity of outcome.entities) await printEntity(entity, options)
+  } else if (outcome.type === 'inspection') {
     const { inspection } = outcome
     const rows = rowsOf(inspection)
     if (inspection.type === 'function') return await printUntruncated(rows, options)
     const isDeclared = inspection.type === 'streams' || inspection.type === 'tables'
-    if (rows.length === 0 && inspection.type !== 'plan' && inspection.type !== 'source')
+    if (rows.length === 0 && inspection.type !== 'plan' && inspection.type !== 'source') {
       note(`there are no ${inspection.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`)
+    }
     await rowWriter(formatOf(options))(rows)
     if (inspection.type === 'plan') await printTopology(inspection.topology, options)
-  } else if (statement.type === 'drop') note(`dropped ${statement.name.text}`)
+  } else if (statement.type === 'drop') {
+    note(`dropped ${statement.name.text}`)
+  }
 }
 
 async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
@@ -322,8 +330,9 @@ async function show(query: Query, options: SqlOptions, signal: AbortSignal): Pro
     add,
     caughtUp: async (progress) => {
       await caughtUp(progress)
-      if (progress.rows === 0)
+      if (progress.rows === 0) {
         note(describeEmptyResult(progress) + (exit ? '' : '. Waiting for new ones, until Ctrl-C.'))
+      }
     },
   }
   await query.run(view, signal)
@@ -337,8 +346,9 @@ async function readScript(given: string | undefined, { file }: SqlOptions): Prom
       throw new CliError(`cannot read ${file}: ${(error as Error).message}`)
     })
   }
-  if (process.stdin.isTTY)
+  if (process.stdin.isTTY) {
     throw new CliError(`write a query, for example: ottla sql "select * from orders"`, { exitCode: 2 })
+  }
   const parts: Buffer[] = []
   for await (const part of process.stdin) parts.push(part as Buffer)
   return Buffer.concat(parts).toString()

@@ -64,8 +64,9 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
     node: { formatIfEmpty: true, hostname: hostname() },
   })
   const { node, http } = running
-  if (node.formatted)
+  if (node.formatted) {
     logger.log('info', 'the directories were empty and have been formatted', { dirs: config.logDirs.join(',') })
+  }
   if (config.isBroker) {
     for (const advice of replicationAdvice(config, node.broker.metadata.image)) logger.log('warn', advice)
   }

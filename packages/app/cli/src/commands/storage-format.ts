@@ -193,8 +193,9 @@ async function findFormattedDirs(
     if (meta.clusterId !== clusterId) {
       throw new CliError(`${directory} belongs to cluster ${meta.clusterId}, not to ${clusterId}`)
     }
-    if (meta.nodeId !== config.nodeId)
+    if (meta.nodeId !== config.nodeId) {
       throw new CliError(`${directory} belongs to node ${meta.nodeId}, not to ${config.nodeId}`)
+    }
     formatted.add(directory)
   }
   return formatted

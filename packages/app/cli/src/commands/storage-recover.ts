@@ -51,8 +51,9 @@ export async function storageRecover(options: StorageRecoverOptions): Promise<vo
 
 /** Only the broker knows whether another replica can repair a log, so the salvage is left to its next startup. */
 export async function storageAcceptLoss(options: AcceptLossOptions): Promise<void> {
-  if (options.dryRun === true)
+  if (options.dryRun === true) {
     note('A dry run also replays the write-ahead log and records its findings, as a startup would.')
+  }
   await withRecoveredDirs(options, async (dirs, node) => {
     await acceptMetadataLoss(node, options)
     const all = dirs.flatMap((dir) => dir.losses.all())

@@ -38,8 +38,9 @@ export async function removeStrays(names: readonly string[], options: RemoveStra
   const selected = all ? strays : names.flatMap((name) => select(strays, name))
   if (selected.length === 0) return note('There are no stray directories.')
   printRows(selected, 'table', COLUMNS)
-  if (!(await confirmChange('these directories will be deleted, and may hold the only copy of records', options)))
+  if (!(await confirmChange('these directories will be deleted, and may hold the only copy of records', options))) {
     return
+  }
   const disk = new NodeDisk()
   for (const { path } of selected) await disk.removeDir(path)
   note(`Removed ${pluralize(selected.length, 'stray log')}.`)
@@ -47,8 +48,9 @@ export async function removeStrays(names: readonly string[], options: RemoveStra
 
 function select(strays: readonly StrayDirectory[], name: string): StrayDirectory[] {
   const matches = strays.filter(({ path }) => path === name || basename(path) === name)
-  if (matches.length === 0)
+  if (matches.length === 0) {
     throw new CliError(`${name} is not a stray directory of this node. See: ottla storage strays`)
+  }
   return matches
 }
 

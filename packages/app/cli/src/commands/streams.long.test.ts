@@ -74,10 +74,12 @@ it('does not guess the owner of a topic without a topology report', async () => 
   await topics.create(names.map((name) => ({ name, partitions: 1, configs: CHANGELOG_CONFIGS })))
   await expect.poll(() => changelogsOf('my-')).toEqual(names)
   expect(await run('streams', 'reset', 'my', '--yes')).toMatchObject({ code: 3 })
-  for (const id of ['my-app', 'my-app-v2'])
+  for (const id of ['my-app', 'my-app-v2']) {
     await groups.commit(id, { topic: 'orders', partition: 0, offset: 0, metadata: 'time' })
-  for (const id of ['my-app', 'my-app-v2'])
+  }
+  for (const id of ['my-app', 'my-app-v2']) {
     expect((await run('streams', 'reset', id, '--yes')).err).toContain('my-app-v2-a-changelog may belong to')
+  }
   expect(await run('streams', 'reset', 'my-app', '--yes', '--internal-topic', 'orders')).toMatchObject({ code: 2 })
   await output('streams', 'reset', 'my-app', '--yes', '--keep-topic', 'my-app-v2-a-changelog')
   await expect.poll(() => changelogsOf('my-')).toEqual(names.slice(1))

@@ -60,10 +60,11 @@ async function reset(kafka: Kafka, applicationId: string, target: ResetTarget, o
   const internal = topicsToDelete(found, options)
   const sources = new Set([...found.sources, ...options.inputTopic, ...options.intermediateTopic])
   // A mistyped id can be a prefix of the ids of other applications, so topic names alone are no evidence.
-  if (sources.size === 0)
+  if (sources.size === 0) {
     throw new CliError(`"${applicationId}" has no offsets. If they have expired, name its inputs with --input-topic`, {
       exitCode: 3,
     })
+  }
   const plans = [...sources]
     .filter((topic) => !internal.includes(topic))
     .map((topic) => {
@@ -93,7 +94,9 @@ async function reset(kafka: Kafka, applicationId: string, target: ResetTarget, o
 
 async function refuseWhileActive(kafka: Kafka, applicationId: string): Promise<void> {
   const { succeeded, failed } = await partial(kafka.admin().groups.describe(applicationId))
-  for (const error of failed.values()) if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+  for (const error of failed.values()) {
+    if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+  }
   const hosts = new Set(succeeded[0]?.members.map(({ host }) => host))
   if (hosts.size === 0) return
   throw new CliError(
@@ -104,8 +107,9 @@ async function refuseWhileActive(kafka: Kafka, applicationId: string): Promise<v
 function topicsToDelete({ candidates, internal, ambiguous }: ApplicationTopics, options: ResetOptions): string[] {
   const { internalTopic, keepTopic, inputTopic, intermediateTopic } = options
   const unknown = [...internalTopic, ...keepTopic].find((topic) => !candidates.includes(topic))
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CliError(`there is no topic ${unknown} that could be internal to this application`, { exitCode: 2 })
+  }
   const kept = [...keepTopic, ...inputTopic, ...intermediateTopic]
   const undecided = [...ambiguous].filter(([topic]) => !kept.includes(topic) && !internalTopic.includes(topic))
   if (undecided.length > 0) {

@@ -43,7 +43,9 @@ async function run(names: readonly string[], options: CatalogOptions): Promise<v
     const infos = await (names.length === 0 ? topics.list() : withTopicSuggestions(kafka, () => topics.describe(names)))
     const entries = await readCatalog(kafka)
     const rows = infos.map(({ name }) => ({ topic: name, ...changed(entries.get(name) ?? NO_ENTRY) }))
-    if (isChange) for (const { topic, ...entry } of rows) await writeCatalog(kafka, topic, entry)
+    if (isChange) {
+      for (const { topic, ...entry } of rows) await writeCatalog(kafka, topic, entry)
+    }
     printRows(rows, options.output, {
       TOPIC: (row) => row.topic,
       OWNER: (row) => row.owner,

@@ -138,9 +138,11 @@ function addDescribe(command: Command): void {
     .action(async (names: string[], options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
         const topics = await withTopicSuggestions(kafka, async () => await describeTopics(kafka, names))
-        if (options.output === 'table') print(topics.map(formatDescription).join('\n'))
-        else
+        if (options.output === 'table') {
+          print(topics.map(formatDescription).join('\n'))
+        } else {
           printRows(topics, options.output, { TOPIC: ({ name }) => name, PARTITIONS: (row) => row.partitions.length })
+        }
       })
     })
 }

@@ -115,7 +115,8 @@ async function choosePassword({ generate, passwordStdin }: PasswordOptions): Pro
     throw new CliError('the terminal would display the password. Supply it through a pipe or a file', { exitCode: 2 })
   }
   const password = (await text(process.stdin)).replace(/\r?\n$/, '')
-  if (!/^[^\r\n]+$/.test(password))
+  if (!/^[^\r\n]+$/.test(password)) {
     throw new CliError('standard input must contain one line with the password', { exitCode: 2 })
+  }
   return password
 }

@@ -52,7 +52,9 @@ async function run(options: WatchOptions): Promise<void> {
     let unchecked: readonly string[] = []
     while (!isOver) {
       const newAlerts = await alerts.poll()
-      for (const check of alerts.unchecked) if (!unchecked.includes(check)) note(`not checked: ${check}`)
+      for (const check of alerts.unchecked) {
+        if (!unchecked.includes(check)) note(`not checked: ${check}`)
+      }
       unchecked = alerts.unchecked
       for (const alert of newAlerts) print(`${new Date(clock.now()).toISOString()} ${messageOf(alert)}\n`)
       await webhook?.send(newAlerts.map((alert) => ({ ...alert, text: messageOf(alert) })))

@@ -31,8 +31,9 @@ export function readGeneratedFile(generated: string, logger: Logger): string {
   const copy = readConfluentCopy()
   if (copy === null || copy === text) return text
   if (!copy.includes(GENERATED_HEADER) || !canGenerateFile()) {
-    if (!text.includes(copy))
+    if (!text.includes(copy)) {
       logger.log('warn', `${CONFLUENT_CONFIG_PATH} is ignored: set variables, or edit ${CONFIG_PATH}`)
+    }
     return text
   }
   if (text === generated) return copy

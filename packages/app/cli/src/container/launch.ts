@@ -84,8 +84,9 @@ function checkDirectories(config: BrokerConfig, logger: Logger): void {
     volumes.refuseUnusedData(dirs, config.nodeId, { isSoleController: !hasOtherControllers(config, hostname()) })
   }
   for (const dir of dirs) {
-    if (!volumes.isPersistent(dir))
+    if (!volumes.isPersistent(dir)) {
       logger.log('warn', `${dir} is not on a persistent volume, and may be lost with the container`)
+    }
   }
 }
 

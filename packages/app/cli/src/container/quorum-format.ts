@@ -34,7 +34,9 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
     await refuseLostMetadata(config, disk)
     return isStatic ? {} : { standalone: true }
   }
-  for (const dir of directoriesOf(config)) if ((await readMetaProperties(disk, dir)) !== null) return JOIN
+  for (const dir of directoriesOf(config)) {
+    if ((await readMetaProperties(disk, dir)) !== null) return JOIN
+  }
   const [first, ...others] = config.quorumBootstrapServers
   if (others.length > 0 && !config.boolean('controller.quorum.auto.join.enable')) {
     throw new CliError(

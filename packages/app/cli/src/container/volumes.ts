@@ -60,7 +60,9 @@ export class Volumes {
     const [empty] = newDirs
     if (empty === undefined) return
     const isNewCluster = isSoleController && isNewNode
-    if (isNewCluster) for (const dir of dirs) refuseOrphanedPartitions(dir)
+    if (isNewCluster) {
+      for (const dir of dirs) refuseOrphanedPartitions(dir)
+    }
     const used = new Set(dirs.filter(isFormatted).map(fileId))
     const searches = this.#search(dirs)
     const ownIds = dirs.map((dir) => fileId(nearestExisting(dir)))
@@ -90,8 +92,9 @@ export class Volumes {
     const roots = new Set([...this.#defaults, ...this.#mounts.map(({ path }) => path), ...dirs])
     const searches = [...roots].map(searchForData)
     for (const { root, isComplete } of searches) {
-      if (!isComplete)
+      if (!isComplete) {
         this.#logger.log('warn', `${root} may contain Kafka data: it is too large to search, or partly unreadable`)
+      }
     }
     return searches
   }

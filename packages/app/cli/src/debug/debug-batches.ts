@@ -61,7 +61,9 @@ function parseInputLine(line: string, extra: JsonObject): Buffer {
   const hex = input.get('hex')
   const hexLength = typeof hex === 'string' ? hex.length : 0
   if (line.length - hexLength > MAX_NON_HEX_LENGTH) throw new InputError('the keys besides "hex" are too long')
-  for (const [key, value] of input) if (!RESERVED_KEYS.has(key)) extra.set(key, value)
+  for (const [key, value] of input) {
+    if (!RESERVED_KEYS.has(key)) extra.set(key, value)
+  }
   if (typeof hex !== 'string') throw new InputError('"hex" must be a string')
   if (hex.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(hex)) throw new InputError('"hex" must be pairs of hex digits')
   return Buffer.from(hex, 'hex')

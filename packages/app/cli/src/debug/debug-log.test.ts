@@ -304,8 +304,9 @@ describe('ottla debug log', () => {
       const path = join(directory, basename(source))
       const segment = `${basename(source).split('.')[0]}.log`
       const sound = join(dirname(source), segment)
-      if (path !== join(directory, segment) && existsSync(sound))
+      if (path !== join(directory, segment) && existsSync(sound)) {
         cpSync(sound, join(directory, segment), { force: true })
+      }
       writeFileSync(path, cut)
       if ((await dump(path, root)).error !== null) errors++
     }

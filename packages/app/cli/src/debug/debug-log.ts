@@ -77,8 +77,9 @@ async function dump(path: string, write: (line: string) => void, options: DebugL
     return dumpLog(path, write, { decoder, skipRecordMetadata: options.skipRecordMetadata ?? false })
   }
   const { size } = await stat(path)
-  if (size > MAX_BUFFERED_FILE_BYTES)
+  if (size > MAX_BUFFERED_FILE_BYTES) {
     throw new DebugLogError(`${path} has ${size} bytes: more than ${MAX_BUFFERED_FILE_BYTES}`)
+  }
   if (name.endsWith('.index')) return dumpOffsetIndex(path, write, indexOptions)
   if (name.endsWith('.timeindex')) return dumpTimeIndex(path, write, indexOptions)
   if (name.endsWith('.txnindex')) return dumpTxnIndex(path, write)

@@ -30,8 +30,9 @@ export async function fileBatchAt(file: FileWindow, position: number, name: stri
   const sizeInBytes = length + LOG_OVERHEAD
   if (position + sizeInBytes > file.size) return null
   const magic = batchMagic(header, 0)
-  if (magic < 0 || magic > 2)
+  if (magic < 0 || magic > 2) {
     throw new DebugLogError(`Found invalid magic ${magic} at position ${position} in file ${name}.`)
+  }
   if (magic === 2 && sizeInBytes < HEADER_SIZE) {
     throw new DebugLogError(
       `Found a batch of ${sizeInBytes} bytes at position ${position} in file ${name}: its header is cut short.`,

@@ -31,8 +31,9 @@ export function activityLines(write: (line: string) => void, now: () => number):
     },
     topicDeleted: (name) => print(`topic ${name} deleted`),
     groupStable: (groupId, generation, members) => {
-      if (members > 0)
+      if (members > 0) {
         print(`group ${quoted(groupId)} formed: ${pluralize(members, 'member')}, generation ${generation}`)
+      }
     },
   }
 }

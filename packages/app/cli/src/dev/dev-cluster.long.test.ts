@@ -76,7 +76,9 @@ it('three processes: one is killed, clients continue, and Ctrl-C ends all', asyn
   expect(await (await fetch(`${registry}/subjects`)).json()).toEqual([])
   const values: string[] = []
   const consumer = kafka.consumer({ topics: ['hello'], autoOffsetReset: 'earliest' })
-  for await (const { value } of consumer) if (values.push(String(value)) === 2) break
+  for await (const { value } of consumer) {
+    if (values.push(String(value)) === 2) break
+  }
   expect(values).toEqual(['before', 'after'])
   await kafka.close()
   // A frozen broker must not hold up the stop.

@@ -134,8 +134,9 @@ async function findFreePorts(first: number, count: number, otherCommand: string)
     if (result.status === 'fulfilled') {
       ports.push(result.value.address.port)
       await result.value.close()
-    } else if (!(result.reason instanceof NetworkError)) throw result.reason
-    else if (ports.length === at) {
+    } else if (!(result.reason instanceof NetworkError)) {
+      throw result.reason
+    } else if (ports.length === at) {
       const { port } = candidates[at]!
       throw new CliError(
         `port ${port} on ${HOST} is in use by another process. Stop that process, or use: ${otherCommand}`,

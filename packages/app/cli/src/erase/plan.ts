@@ -76,15 +76,17 @@ function emptyIfInaccessible(error: unknown): Configs {
 async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluster> {
   const { clusterId, brokers } = await kafka.admin().cluster.describe()
   const { scope } = await registry.call<{ scope: { clusters: Record<string, string> } }>('GET', '/v1/metadata/id')
-  if (scope.clusters['kafka-cluster'] !== clusterId)
+  if (scope.clusters['kafka-cluster'] !== clusterId) {
     throw new CliError('the registry belongs to another cluster. Name both, with --brokers and --registry')
+  }
   const { topicStates } = await kafka.admin().mirrors.stored()
   const mirrored = [...topicStates].filter(([, mark]) => mark.writableTopicId === undefined)
   const sources = new Map(mirrored.map(([topic, { from }]) => [topic, from]))
-  if (sources.has(PERSON_KEY_TOPIC))
+  if (sources.has(PERSON_KEY_TOPIC)) {
     throw new CliError(
       `this cluster's encryption keys are mirrored. Run the erasure on the source cluster, ${sources.get(PERSON_KEY_TOPIC)}`,
     )
+  }
   const configs = await Promise.all(brokers.map(({ id }) => configsOf(kafka, 'broker', String(id))))
   return { kafka, brokers: configs, sources }
 }
@@ -130,9 +132,11 @@ async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<St
   const found = await search(kafka, readable, id)
   const steps: Step[] = []
   for (const [at, place] of chosen.entries()) {
-    if (!rights[at]!.mayRead) steps.push({ kind: 'topic', place, remains: 'unknown, because you may not read it' })
-    else if (found.has(place))
+    if (!rights[at]!.mayRead) {
+      steps.push({ kind: 'topic', place, remains: 'unknown, because you may not read it' })
+    } else if (found.has(place)) {
       steps.push(...stepsOfTopic(cluster, place, await configsOf(kafka, 'topic', place), found.get(place)!, id))
+    }
   }
   return steps
 }
@@ -149,8 +153,9 @@ function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Ke
   if (found.records === 0) return [tombstone]
   if (sources.has(place)) return [{ ...step, remains: `${records}. Erase in the source, ${sources.get(place)}` }]
   // The application would keep the entry in its store, and write it again.
-  if (topicPolicy(place).erase === 'report')
+  if (topicPolicy(place).erase === 'report') {
     return [{ ...step, remains: `${records}. Its Streams application must delete them` }]
+  }
   const run = async (): Promise<void> => {
     await using producer = kafka.producer()
     for (const partition of found.partitions) await producer.send(place, { key: id, value: null, partition })
@@ -175,17 +180,19 @@ async function backupSteps(
     const run = (): Promise<unknown> =>
       withStore(url, true, async (store, { onWarning }) => {
         const erased = await erasePersonFromBackup(kafka, store, owner)
-        if (erased === 0)
+        if (erased === 0) {
           onWarning?.(`${place} has no key of this person. If you expected one, check the id and the URL`)
+        }
       })
     steps.push({ kind: 'backup', place, action: "erase the person's keys", run, remains: UNENCRYPTED_REMAINS })
   }
   const [backupTopicRights] = await rightsOfTopics(kafka.engine, [BACKUPS_TOPIC])
-  if (!backupTopicRights!.mayRead && !backupTopicRights!.isMissing)
+  if (!backupTopicRights!.mayRead && !backupTopicRights!.isMissing) {
     return [
       ...steps,
       { kind: 'backup', place: 'backups', remains: `unknown, because you may not read ${BACKUPS_TOPIC}` },
     ]
+  }
   const others = (await readBackups(kafka))().filter(({ url }) => !steps.some(({ place }) => place === url))
   const remains = `the keys, until you erase again with --backup: backup runs never remove keys. And ${UNENCRYPTED_REMAINS}`
   return [...steps, ...others.map(({ url }): Step => ({ kind: 'backup', place: url, remains }))]

@@ -28,8 +28,9 @@ export function resourcesOf(options: ToolOptions): ResourceFilter[] {
   const cluster: ResourceFilter = { resource: 'cluster', name: 'kafka-cluster', pattern: 'literal' }
   const namesCluster = options.has('cluster') || options.has('idempotent')
   // Kafka's tool skips it too. Otherwise, a script that grants everything on a prefix would create an administrator.
-  if (namesCluster && pattern !== 'literal')
+  if (namesCluster && pattern !== 'literal') {
     note('The cluster is skipped, because it requires the literal pattern type.')
+  }
   return [
     ...named('topic'),
     ...(namesCluster && pattern === 'literal' ? [cluster] : []),

@@ -51,7 +51,9 @@ async function add(kafka: Kafka, resources: readonly ResourceFilter[], options: 
     return entries.map((entry) => ({ resource, name, pattern, ...entry }))
   })
   const existing = new Set((await kafka.admin().acls.list()).map(formatAcl))
-  for (const text of requested.map(formatAcl)) if (existing.has(text)) printLine(`Acl ${text} already exists.`)
+  for (const text of requested.map(formatAcl)) {
+    if (existing.has(text)) printLine(`Acl ${text} already exists.`)
+  }
   const missing = requested.filter((acl) => !existing.has(formatAcl(acl)))
   for (const [resource, group] of Map.groupBy(missing, formatResource)) {
     printLine(`Adding ACLs for resource \`${resource}\`: \n ${formatEntries(group)}`)

@@ -81,16 +81,21 @@ export const configs: Tool = {
     await withCluster(options, async (kafka) => {
       const resource = type in RESOURCES ? RESOURCES[type as Resources].type : null
       if (action === 'alter') {
-        if (resource === null) await alterUser(kafka, entities, set, reset)
-        else
+        if (resource === null) {
+          await alterUser(kafka, entities, set, reset)
+        } else {
           await kafka
             .admin()
             .configs.change({ type: resource, name: name! }, { set: Object.fromEntries(resolveUnits(set)), reset })
+        }
         printLine(
           `Completed updating ${name === '' ? `default config for ${type} in the cluster` : `config for ${type.slice(0, -1)} ${name}`}.`,
         )
-      } else if (resource === null) await describeUsers(kafka, entities)
-      else await describe(kafka, type as Resources, name, options.has('all'))
+      } else if (resource === null) {
+        await describeUsers(kafka, entities)
+      } else {
+        await describe(kafka, type as Resources, name, options.has('all'))
+      }
     })
   },
 }
@@ -98,8 +103,9 @@ export const configs: Tool = {
 /** Throws CliError for a type that does not exist. */
 function entitiesOf(options: ToolOptions): Entity[] {
   const names = options.all('entity-name', 'entity-default')
-  if (names.length > options.all('entity-type').length)
+  if (names.length > options.all('entity-type').length) {
     throw new CliError('Each entity name needs its own --entity-type')
+  }
   const entities: Entity[] = [
     ...options.all('entity-type').map((type, at) => ({ type, name: names[at] ?? null })),
     ...Object.entries(ENTITY_SHORTHANDS).flatMap(([option, type]) =>

@@ -85,8 +85,9 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
 async function topicsOf(kafka: Kafka, options: ToolOptions): Promise<string[]> {
   const topic = options.value('topic')
   const include = options.value('include') ?? options.value('whitelist')
-  if ((topic === undefined) === (include === undefined))
+  if ((topic === undefined) === (include === undefined)) {
     throw new CliError('Exactly one of --include/--topic is required.')
+  }
   if (topic !== undefined) return [topic]
   const expression = topicPattern(include!)
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => expression.matches(name))

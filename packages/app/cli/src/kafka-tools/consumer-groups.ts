@@ -31,13 +31,20 @@ export const consumerGroups: Tool = {
     for (const [index, target] of RESET_TARGETS.entries()) options.exclude(target, RESET_TARGETS.slice(index + 1))
     await withCluster(options, async (kafka) => {
       const ids = options.has('all-groups') || action === 'list' ? await consumerGroupIds(kafka) : options.all('group')
-      if (ids.length === 0 && action !== 'list')
+      if (ids.length === 0 && action !== 'list') {
         throw new CliError(`Option [${action}] takes one of these options: [all-groups], [group]`)
-      if (action === 'list') await list(kafka, options.has('state'))
-      else if (action === 'describe') for (const id of ids) await describe(kafka, id, options)
-      else if (action === 'delete') await remove(kafka, ids)
-      else if (action === 'delete-offsets') await deleteOffsets(kafka, options.required('group'), options)
-      else await resetOffsets(kafka, ids, options)
+      }
+      if (action === 'list') {
+        await list(kafka, options.has('state'))
+      } else if (action === 'describe') {
+        for (const id of ids) await describe(kafka, id, options)
+      } else if (action === 'delete') {
+        await remove(kafka, ids)
+      } else if (action === 'delete-offsets') {
+        await deleteOffsets(kafka, options.required('group'), options)
+      } else {
+        await resetOffsets(kafka, ids, options)
+      }
     })
   },
 }

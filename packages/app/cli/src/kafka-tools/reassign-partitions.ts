@@ -91,12 +91,15 @@ async function verify(admin: Admin, options: ToolOptions): Promise<void> {
   printLine('Status of partition reassignment:')
   for (const move of moves) {
     const [name, actual, target] = [nameOf(move), move.replicas.join(','), move.target.join(',')]
-    if (move.movingTo !== undefined) printLine(`Reassignment of partition ${name} is still in progress.`)
-    else if (actual === target) printLine(`Reassignment of partition ${name} is completed.`)
-    else
+    if (move.movingTo !== undefined) {
+      printLine(`Reassignment of partition ${name} is still in progress.`)
+    } else if (actual === target) {
+      printLine(`Reassignment of partition ${name} is completed.`)
+    } else {
       printLine(
         `There is no active reassignment of partition ${name}, but replica set is ${actual} rather than ${target}.`,
       )
+    }
   }
   printLine('')
   await clearThrottles(admin, moves, options)
@@ -107,8 +110,9 @@ async function cancel(admin: Admin, options: ToolOptions): Promise<void> {
   const moves = await readAssignments(options.required('reassignment-json-file'))
   const moving = new Set((await admin.replicas.reassignments()).map(nameOf))
   const active = moves.filter((move) => moving.has(nameOf(move)))
-  if (active.length === 0) printLine('None of the specified partition reassignments are active.')
-  else {
+  if (active.length === 0) {
+    printLine('None of the specified partition reassignments are active.')
+  } else {
     await admin.replicas.reassign(active.map(({ topic, partition }) => ({ topic, partition, replicas: null })))
     printLine(`Successfully cancelled partition reassignment${plural(active)} for: ${active.map(nameOf).join(',')}`)
   }

@@ -34,16 +34,21 @@ export async function alterUser(
     else await users.setPassword(name!, { ...credential(key, value), mechanism })
   }
   const values = new Map<string, number | null>()
-  for (const [key, value] of set) if (!SCRAM.test(key)) values.set(key, Number(value))
-  for (const key of reset) if (!SCRAM.test(key)) values.set(key, null)
+  for (const [key, value] of set) {
+    if (!SCRAM.test(key)) values.set(key, Number(value))
+  }
+  for (const key of reset) {
+    if (!SCRAM.test(key)) values.set(key, null)
+  }
   if (values.size > 0) await quotas.set(quotaEntity(entities), Object.fromEntries(values))
 }
 
 /** Parses `iterations=8192,password=secret`, without the surrounding brackets. */
 function credential(key: string, text: string): { readonly password: string; readonly iterations: number } {
   const [, iterations, password] = /^(?:iterations=(\d+),)?password=(.*)$/s.exec(text) ?? []
-  if (password === undefined)
+  if (password === undefined) {
     throw new CliError(`Invalid credential property ${key}: write [iterations=8192,password=...]`)
+  }
   return { password, iterations: Number(iterations ?? 4096) }
 }
 

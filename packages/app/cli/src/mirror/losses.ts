@@ -26,9 +26,11 @@ export function printLosses(
     partitions.flatMap((status) =>
       status[field] === null ? [] : `${status.topic}-${status.partition}: ${status[field]}`,
     )
-  if (kind === 'promote') printList('A promotion waits for', [...problems, ...perPartition('reason'), ...lagging])
-  else
+  if (kind === 'promote') {
+    printList('A promotion waits for', [...problems, ...perPartition('reason'), ...lagging])
+  } else {
     printList('Not copied', [...problems, ...lagging, 'anything that the source has received since the last contact'])
+  }
   printList('Gaps', perPartition('gap'))
   printList('Warnings', warnings)
   printList('Left behind in the source', [...leftBehind, 'users, quotas and broker configs, which are never copied'])

@@ -50,8 +50,9 @@ export function addReverse(command: Command): void {
               `This makes ${pluralize(plan.topicStates.size, 'topic')} of the old source read-only${loss}`,
               options,
             ))
-          )
+          ) {
             return
+          }
           const begin = () => beginReverse(oldSource, name, plan, { from, ...Object.fromEntries(connection) })
           await beginAndSave(oldSource, name, plan, begin, options.save)
           await oldSource.admin().mirrors.resume(name)

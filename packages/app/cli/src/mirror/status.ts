@@ -45,7 +45,9 @@ export function addStatus(command: Command): void {
           ...LAG_COLUMNS,
         })
       }
-      if (output === 'table') for (const one of all) noteProblems(one)
+      if (output === 'table') {
+        for (const one of all) noteProblems(one)
+      }
       if (output === 'table' && name !== undefined) printList('A switch would leave behind', all[0]!.leftBehind)
     })
 }

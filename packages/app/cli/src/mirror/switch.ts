@@ -111,10 +111,12 @@ function printStop(status: MirrorStatus): void {
   const { name, partitions, abortedTransactions } = status
   const topics = pluralize(new Set(partitions.map(({ topic }) => topic)).size, 'topic')
   print(`the mirror ${name} has stopped, and this cluster accepts writes to ${topics}\n${lagText(status)}.\n`)
-  for (const { topic, partition, lag } of partitions)
+  for (const { topic, partition, lag } of partitions) {
     if (lag !== 0) print(`  ${topic}-${partition}: lag ${lag ?? 'unknown'}\n`)
-  if (abortedTransactions > 0)
+  }
+  if (abortedTransactions > 0) {
     print(`Aborted: ${pluralize(abortedTransactions, 'open transaction')}, counted in each partition.\n`)
+  }
   printGroupsAtRisk(status)
   note(`Point your clients to this cluster now. \`ottla mirror reverse ${name}\` makes the old source its mirror.`)
 }
@@ -123,8 +125,9 @@ function printStop(status: MirrorStatus): void {
 function createWaitReporter(): (status: MirrorStatus) => void {
   let last = { text: '', sinceMs: 0, isShown: true }
   return ({ waitingFor }) => {
-    if ((waitingFor ?? '') !== last.text)
+    if ((waitingFor ?? '') !== last.text) {
       last = { text: waitingFor ?? '', sinceMs: Date.now(), isShown: waitingFor === null }
+    }
     if (last.isShown || Date.now() < last.sinceMs + NOTE_AFTER_MS) return
     last.isShown = true
     note(`waiting for ${escapeControls(last.text)}`)

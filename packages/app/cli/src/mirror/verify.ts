@@ -37,18 +37,20 @@ export function addVerify(command: Command): void {
     })
     const different = rows.filter(({ difference }) => difference !== null).length
     const trimmed = rows.filter((row) => row.expired > 0)
-    for (const { topic, partition, expired } of trimmed)
+    for (const { topic, partition, expired } of trimmed) {
       note(
         `${topic}-${partition}: the mirror has already deleted ${pluralize(expired, 'offset')} that the source retains`,
       )
+    }
     for (const problem of problems) note(escapeControls(problem))
     if (different > 0) throw new CliError(`the mirror differs from its source in ${pluralize(different, 'partition')}`)
     if (problems.length > 0) throw new CliError('the compared records match, but the mirror is incomplete')
     // This has its own exit code, because each cluster applies retention to its own segments.
-    if (trimmed.length > 0)
+    if (trimmed.length > 0) {
       throw new CliError("the compared records match, but the mirror lacks the source's oldest records", {
         exitCode: UNHEALTHY_EXIT_CODE,
       })
+    }
     note(`The mirror is a prefix of its source in ${pluralize(rows.length, 'partition')}.`)
   })
 }
@@ -106,8 +108,9 @@ async function compare(source: Kafka, mirror: Kafka, status: MirrorStatus) {
       const to = Math.min(range.to, range.sourceEnd)
       const result = await comparePartition({ source: source.engine, mirror: mirror.engine }, { ...range, to })
       if (to < range.to) result.difference ??= { offset: to, reason: 'the source ends here, and the mirror has more' }
-      if (range.isStopped && range.notCopied > 0)
+      if (range.isStopped && range.notCopied > 0) {
         result.difference ??= { offset: to, reason: 'the mirror has stopped here, and the source has more' }
+      }
       results[at] = result
       progress.done += range.to - range.from
     }

@@ -24,9 +24,10 @@ export async function ensureTopic(
   for (const [key, value] of Object.entries(configs)) {
     const actual = described!.entries.find((entry) => entry.name === key)?.value
     if (actual === undefined) throw new CliError(`unknown topic config "${key}"`)
-    if (actual !== canonicalText(topicConfigs.get(key)?.type ?? 'string', value))
+    if (actual !== canonicalText(topicConfigs.get(key)?.type ?? 'string', value)) {
       throw new CliError(
         `${name} already exists with ${key}=${actual}. To change it, run \`ottla topic config ${name} ${key}=${value}\``,
       )
+    }
   }
 }

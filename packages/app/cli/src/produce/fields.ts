@@ -49,8 +49,9 @@ export function fieldReader({
 function timestampParser(format: string | undefined): (text: string) => number | null {
   if (format === undefined) return parseInstant
   const exponent = EPOCH_UNITS.get(format)
-  if (exponent !== undefined)
+  if (exponent !== undefined) {
     return (text) => (/^-?\d+(\.\d+)?$/.test(text) ? Math.floor(Number(`${text}e${exponent}`)) : null)
+  }
   const pattern = withUsageErrors(() => new DatePattern(format, 'DateTimeFormatter'))
   return (text) => pattern.parse(text)?.epochMs ?? null
 }

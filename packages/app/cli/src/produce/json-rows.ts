@@ -53,8 +53,9 @@ class ArrayReader {
     this.#path = path
     this.#tokenizer.onToken = (token) => {
       this.#parser ??= this.#createParser(token.token === TokenType.LEFT_BRACKET)
-      if (this.#parser.isEnded)
+      if (this.#parser.isEnded) {
         throw new SyntaxError('text follows the document. For one value per line, use --format ndjson')
+      }
       this.#parser.write(token)
     }
   }

@@ -60,8 +60,9 @@ export async function completionsOf(
   const statement = before.slice(before.lastIndexOf(';') + 1)
   const name = /[\w.-]*$/.exec(statement)![0]
   const orNone = (list: Promise<readonly string[]>): Promise<readonly string[]> => list.catch(() => [])
-  if (BEFORE_SOURCE.test(statement.slice(0, statement.length - name.length)))
+  if (BEFORE_SOURCE.test(statement.slice(0, statement.length - name.length))) {
     return matching(await orNone(names.sources()), name)
+  }
   const word = /\w*$/.exec(statement)![0]
   const head = statement.slice(0, statement.length - word.length)
   if (head.trim() === '') return matching(STATEMENTS, word)

@@ -80,8 +80,9 @@ export async function prompt(options: PromptOptions): Promise<void> {
       const ask = async (question: string): Promise<boolean> =>
         /^y(es)?$/i.test((await terminal.question(`${question}. Continue? [y/N] `, { signal: interrupted })).trim())
       await run(script, interrupted, ask).catch((error: unknown) => {
-        if (!interrupted.aborted)
+        if (!interrupted.aborted) {
           output.write(`${(error as Error).message.split('\n').map(escapeControls).join('\n')}\n`)
+        }
       })
       running = null
     }

@@ -30,14 +30,16 @@ export async function selectedRows(
   const notes = new Set<string>()
   const server = await serverFor(kafka, options, false, (message) => void notes.add(message))
   const catalog = server === null ? Catalog.EMPTY : await catalogOf(server, signal)
-  for (const { name } of [select.from, ...select.joins.map(({ source }) => source)])
+  for (const { name } of [select.from, ...select.joins.map(({ source }) => source)]) {
     checkTopic(catalog.source(name)?.topic ?? name.text)
+  }
   const onMask = (topic: string): void => void notes.add(`The tagged fields of ${topic} are masked in this query`)
   const onProblem = (message: string): void => void notes.add(message)
   let keptBytes = 0
   const onMemory = (bytes: number): void => {
-    if (bytes + keptBytes > MAX_QUERY_MEMORY_BYTES)
+    if (bytes + keptBytes > MAX_QUERY_MEMORY_BYTES) {
       throw new SqlError('the query needs too much memory. Read fewer or smaller rows')
+    }
   }
   const query = await Query.open(statement, catalog, { kafka, registry, onMask, onProblem }, { exit: true, onMemory })
   const rows: object[] = []

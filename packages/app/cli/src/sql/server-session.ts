@@ -36,12 +36,15 @@ export async function serverFor(
   const url = explicitUrl ?? defaultSql()
   const { clusterId } = await kafka.admin().cluster.describe()
   const problem = await probeServer(url, clusterId)
-  if (problem === null)
+  if (problem === null) {
     return new SqlClient({ url, clusterId, authorization: explicitUrl && (await authorizationHeader(url, options)) })
-  if (explicitUrl !== undefined && (hasChanges || options.server !== undefined))
+  }
+  if (explicitUrl !== undefined && (hasChanges || options.server !== undefined)) {
     throw new CliError(`${problem}. To run the statements in this process, add --no-server`)
-  if (!isMissing && (mayRead || explicitUrl !== undefined))
+  }
+  if (!isMissing && (mayRead || explicitUrl !== undefined)) {
     onNote(`${problem}, so the streams and tables of this cluster are not known. Name its server with --server`)
+  }
   return null
 }
 
@@ -62,8 +65,9 @@ async function probeServer(url: string, clusterId: string): Promise<string | nul
 async function authorizationHeader(url: string, options: ClusterOptions): Promise<string | undefined> {
   const { protocol, hostname } = new URL(url)
   const { sasl } = (await resolveCluster(options)).options
-  if (sasl === undefined || (protocol !== 'https:' && !/^(?:127(?:\.\d+){3}|localhost|\[::1\])$/.test(hostname)))
+  if (sasl === undefined || (protocol !== 'https:' && !/^(?:127(?:\.\d+){3}|localhost|\[::1\])$/.test(hostname))) {
     return undefined
+  }
   if ('password' in sasl) return `Basic ${Buffer.from(`${sasl.username}:${sasl.password}`).toString('base64')}`
   return 'token' in sasl ? `Bearer ${(await sasl.token()).value}` : undefined
 }
@@ -116,8 +120,9 @@ export class ServerSession {
   /** Resolves when the persistent queries have processed what this session has started or written. */
   async caughtUp(): Promise<void> {
     const { signal } = this.#closed
-    if (this.#hasWritten)
+    if (this.#hasWritten) {
       await this.client.caughtUp(signal).catch((error: unknown) => signal.aborted || rethrowWithHint(error))
+    }
     this.#hasWritten = false
   }
 

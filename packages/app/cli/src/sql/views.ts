@@ -31,10 +31,11 @@ function csvFormatter(columns: readonly string[]): (rows: readonly JsonObject[])
     const isFirst = header === null
     const names = (header ??= new Set([...columns, ...fields]))
     const unknown = fields.find((field) => !names.has(field))
-    if (unknown !== undefined)
+    if (unknown !== undefined) {
       throw new CliError(
         `a row has the field ${JSON.stringify(unknown)}, which is not in the CSV header. List the columns instead of *, or use -o jsonl`,
       )
+    }
     const lines = rows.map((row) =>
       Array.from(names, (name) => (Object.hasOwn(row, name) ? csvValue(row[name]!) : null)),
     )

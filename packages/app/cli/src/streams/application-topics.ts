@@ -77,7 +77,9 @@ async function readersOf(
   await forEachConcurrently(groupIds, CONCURRENT_OFFSET_REQUESTS, async (groupId) => {
     try {
       const offsets = await kafka.admin().groups.committed(groupId)
-      for (const { topic } of offsets) if (topics.includes(topic)) readers.set(topic, groupId)
+      for (const { topic } of offsets) {
+        if (topics.includes(topic)) readers.set(topic, groupId)
+      }
     } catch (error) {
       // The list can include share groups, and groups that the user may not describe.
       const code = error instanceof KafkaError ? error.code : null

@@ -22,7 +22,9 @@ function service(settings: object = {}): { child: ChildService; pids: number[]; 
   })
   onTestFinished(() => child.close())
   const tick = (): void => {
-    for (const run of Array.from(timers)) if (timers.delete(run)) run()
+    for (const run of Array.from(timers)) {
+      if (timers.delete(run)) run()
+    }
   }
   return { child, pids, lines, tick }
 }

@@ -24,8 +24,9 @@ export function nodeConsoleApp({ clock, logger, login, node, serve }: Options): 
     const status = error instanceof HttpError ? error.status : 500
     if (status < 500) return respond(status, 'text/plain', `${error.message}\n`)
     // A browser cancels its requests when the user opens another page.
-    if (!env.outgoing.destroyed)
+    if (!env.outgoing.destroyed) {
       logger.log('error', 'console: a request has failed', { path: req.path, error: error.message })
+    }
     return respond(status, 'text/plain', 'the request has failed; the log of the broker says why\n')
   }
   app.onError(onError)

@@ -81,8 +81,9 @@ export class LazyConsole {
       },
       audited: ({ event, ...rest }) => {
         // The console reads the aggregated produce and consume events from the audit topic.
-        if (event !== 'produced' && event !== 'consumed')
+        if (event !== 'produced' && event !== 'consumed') {
           this.#audit.add({ event, ...rest }, senderOf({ event, ...rest }))
+        }
       },
       clientDisconnected: (client) => {
         this.#clients.delete(client)

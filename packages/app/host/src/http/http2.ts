@@ -44,7 +44,9 @@ export function addHttp2(
         // An HTTP/1 server accepts half-open sockets, on which a session would never notice that its client has left.
         socket.allowHalfOpen = false
         http2Server.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS))
-      } else serveHttp1.call(server, socket)
+      } else {
+        serveHttp1.call(server, socket)
+      }
     })
   })
   return () => {

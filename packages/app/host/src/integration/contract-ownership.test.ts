@@ -172,8 +172,9 @@ it('a producer can add plain fields in each format, and keeps its version when t
   })
   const email = 'string email = 1 [(confluent.field_meta).tags = "PII"];'
   await register('admin', proto(email))
-  for (const fields of ['string email = 1;', `${email.replace('1', '2')} string note = 1;`])
+  for (const fields of ['string email = 1;', `${email.replace('1', '2')} string note = 1;`]) {
     expect(await statusOf(register('eve', proto(fields)))).toBe(403)
+  }
   await register('eve', proto(`${email} optional string note = 2;`))
 })
 
@@ -207,10 +208,11 @@ it('only the owner creates and rotates data keys', async () => {
   const contract = rules({ ...HIDE, params: { ...KEK, 'encrypt.dek.expiry.days': '1' } })
   await register('admin', { ...ORDER, ...tagged('email'), ...contract })
   await registry('admin').call('POST', '/dek-registry/v1/keks', { name: 'main', kmsType: 'local-kms', kmsKeyId: 'id' })
-  for (const version of [1, 2, 2 ** 31 - 1])
+  for (const version of [1, 2, 2 ** 31 - 1]) {
     expect(
       await statusOf(registry('eve').call('POST', `${DEKS}/orders-value`, { version, encryptedKeyMaterial: 'AAAA' })),
     ).toBe(403)
+  }
   await expect(write(connect('alice'))).rejects.toThrow('ottla schema keys orders-value')
   await registerContract(registry('admin'), 'orders-value', ORDER, contract)
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
@@ -314,8 +316,9 @@ it('whatever only a record names makes it a bad record, but a wrong login drops 
   const converter = converterOf('io.confluent.connect.avro.AvroConverter', 'value.converter', {
     'value.converter.schema.registry.url': urlOf('alice'),
   })
-  for (const id of bad)
+  for (const id of bad) {
     await expect(converter.fromBytes('orders', framed(id))).rejects.not.toMatchObject({ name: 'ConfigError' })
+  }
   await expect(converter.fromBytes('scratch', framed(forbidden))).rejects.toMatchObject({ name: 'ConfigError' })
   const decoder = new RecordDecoder(registry('alice'), { monotonic: () => 0 })
   for (const [name, status] of [
@@ -366,8 +369,9 @@ it.each(['Order', 'orders-Order'])(
       })
     const upper = rules({ name: 'upper', mode: 'READ', type: 'CEL_FIELD', expr: 'value.upperAscii()' })
     const id = await register('admin', { ...ORDER, ...upper }, subject)
-    for (const keepsCiphertext of [true, false])
+    for (const keepsCiphertext of [true, false]) {
       expect(await decode(framed(id), { keepsCiphertext })).toMatchObject({ value: { id: 'A', email: 'B' } })
+    }
 
     await allow('alice', 'scratch', 'read')
     for (const title of ['scratch-value', ':.:scratch-value', 'Order', '..']) {
@@ -376,8 +380,9 @@ it.each(['Order', 'orders-Order'])(
         prefix({ id: await register('eve', body, 'scratch-value') }, null),
         Buffer.from('{}'),
       ])
-      for (const user of ['admin', 'alice'])
+      for (const user of ['admin', 'alice']) {
         expect(await decode(bytes, {}, user), title).toMatchObject({ error: { code: 'FOREIGN_SCHEMA' } })
+      }
     }
 
     await register('admin', { ...ORDER, ...tagged('email'), ...rules(HIDE) }, subject)

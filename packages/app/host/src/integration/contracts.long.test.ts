@@ -59,8 +59,9 @@ const consumed = async (topic: string): Promise<unknown> => JSON.parse(await out
 
 async function stored(topic: string, brokers = [at.kafka]): Promise<Buffer> {
   await using kafka = new Kafka({ brokers })
-  for await (const { value } of kafka.consumer({ topics: [topic], autoOffsetReset: 'earliest' }))
+  for await (const { value } of kafka.consumer({ topics: [topic], autoOffsetReset: 'earliest' })) {
     return Buffer.from(value!)
+  }
   throw new Error('no record')
 }
 
@@ -105,10 +106,11 @@ it('`ottla schema` sets tags and rules, and `produce` and `consume` execute them
 
 it('`ottla schema register --rules` makes one version', async () => {
   const rules = file('rules.json', { domainRules: [ADULT] })
-  for (const _ of [1, 2])
+  for (const _ of [1, 2]) {
     expect(await output('schema', 'register', 'once-value', file('a.avsc', SCHEMA), '--rules', rules)).toContain(
       'version 1 ',
     )
+  }
 })
 
 it('`ottla apply` registers a contract once, also an earlier one, and refuses a wrong one', async () => {
@@ -260,8 +262,9 @@ it('a tolerant sink skips an unknown schema in a topic without a subject', async
   await declare('origin', ADULT)
   await using kafka = new Kafka({ brokers: [at.kafka] })
   await kafka.admin().topics.create({ name: 'replica', partitions: 1 })
-  for (const value of [Buffer.of(0, 0, 0, 9, 9, 0), await stored('origin')])
+  for (const value of [Buffer.of(0, 0, 0, 9, 9, 0), await stored('origin')]) {
     await kafka.producer().send('replica', { value })
+  }
   const path = join(scratchDir(), 'replica.txt')
   const config = {
     'connector.class': 'FileStreamSink',

@@ -42,8 +42,9 @@ it('an erasure says when the keys have left the disks, also to a user who cannot
     encryptedKeyMaterial: 'AAAA',
   })
   const { acls } = admin.admin()
-  for (const operation of ['read', 'write'] as const)
+  for (const operation of ['read', 'write'] as const) {
     await acls.create({ resource: 'topic', name: '_schemas', principal, operation })
+  }
   await acls.create({ resource: 'cluster', name: 'kafka-cluster', principal, operation: 'describe-configs' })
   const keys = async (flag: string): Promise<unknown> =>
     (JSON.parse(await output('erase', 'ada', flag, '-o', 'json', '-r', urlOf('alice'), ...alice)) as unknown[])[0]

@@ -87,8 +87,9 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   for (const topic of TAGGED) {
     await expect.poll(() => exported(`${topic}/export`), WAIT).toEqual([SHOWN])
     expect(await api(`${topic}/export?format=csv&columns=email`)).toContain(`,${MASKED},`)
-    for (const filter of ['secret', "email like 'ada%'", `email = '${EMAIL}'`])
+    for (const filter of ['secret', "email like 'ada%'", `email = '${EMAIL}'`]) {
       expect(await exported(`${topic}/export?filter=${encodeURIComponent(filter)}`)).toEqual([])
+    }
     expect(await api(`${topic}/records?filter=secret`)).toContain('"isMasked":true')
     expect(JSON.parse(await api(`${topic}/records/0/0`))).toMatchObject({
       value: { base64: btoa(SHOWN), decoded: { text: SHOWN }, isMasked: true },
@@ -131,8 +132,9 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   for (const reason of [
     "select _headers['__dlq.errors.message'] as why from `json.dlq`",
     `${inHeader} select from_bytes(why, 'utf8') as \`why\` from s`,
-  ])
+  ]) {
     expect(await output('sql', `${reason} limit 1`, ...alice)).toBe(`{"why":"${MASKED}"}\n`)
+  }
   expect(await api('json.dlq/export')).not.toContain('secret')
   expect(await api('json.dlq/failures')).toContain(`"reason":"${MASKED}"`)
 
@@ -149,8 +151,9 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   )
   for (const key of [framed(id, ADA), ADA, EMAIL]) await producer.send('keyed', { key, value: '{}' })
   const keys = [await output('sql', 'select _key from keyed', '-e', ...alice)]
-  for (const path of ['export', 'export?format=csv', 'records', 'records/0/0', 'records/0/2'])
+  for (const path of ['export', 'export?format=csv', 'records', 'records/0/0', 'records/0/2']) {
     keys.push(await api(`keyed/${path}`))
+  }
   for (const shown of keys) {
     expect(shown).toMatch(new RegExp(`${MASKED}|${btoa(MASKED)}`))
     for (const plain of ['secret', btoa(EMAIL), framed(id, ADA).toString('base64')]) expect(shown).not.toContain(plain)
@@ -176,8 +179,9 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
 
   // READ for all topics is not enough.
   const unmask = (): Promise<unknown> => run('sql', 'select email from avro', '-e', '--unmask', ...alice)
-  for (const path of ['avro/records', 'avro/export', 'avro/records/0/0', 'avro/failures'])
+  for (const path of ['avro/records', 'avro/export', 'avro/records/0/0', 'avro/failures']) {
     expect(await api(`${path}?unmask=1`)).toContain('acl add alter-configs --user alice --topic _unmask.avro')
+  }
   expect(await unmask()).toMatchObject({ out: '', err: expect.stringContaining('_unmask.avro') as unknown })
   await output('acl', 'add', 'alter-configs', '--user', 'alice', '--topic', '_unmask.avro', ...admin.slice(0, 4))
   await expect.poll(() => exported('avro/export?unmask=1'), WAIT).toEqual([ADA])
@@ -191,8 +195,9 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   expect(damaged.err).toContain('the details need --unmask')
 
   // A redrive copies the bytes, and not the masks.
-  for (const resource of ['topic', 'transactional-id'] as const)
+  for (const resource of ['topic', 'transactional-id'] as const) {
     await acls.create({ resource, name: '*', principal: 'User:alice', operation: 'all' })
+  }
   await expect.poll(() => api('json.dlq/redrive', { toOriginal: 'json' }), WAIT).toContain('"isDone":true')
   expect((await exported('json/export?unmask=1&start=offset&at=5'))[0]).toBe(ADA)
 })

@@ -113,8 +113,9 @@ it('S54: a service that logs in with a certificate needs a file of users', async
   await expect(callWorker(worker, 'GET', '/connectors')).rejects.toThrow('requires authentication')
   const log = vi.spyOn(process.stderr, 'write')
   onTestFinished(() => log.mockRestore())
-  for (const wrong of ['alice:b', 'nobody:'])
+  for (const wrong of ['alice:b', 'nobody:']) {
     await expect(callWorker(as(wrong), 'GET', '/')).rejects.toThrow('is wrong')
+  }
   expect(log.mock.calls.join()).toMatch(/a login failed principal=User:alice .*a login failed principal="" /s)
   expect(await callWorker(as('bob:b'), 'GET', '/connectors')).toEqual([])
   await expect(callWorker(as('bob:b'), 'DELETE', '/connectors/a')).rejects.toThrow('may only read')

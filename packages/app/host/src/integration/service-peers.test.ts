@@ -109,8 +109,9 @@ it.each(['before', 'after'])('S54: a member that joins %s the registry does not 
   expect(stolen).toEqual([])
   const forged = { authorization: '', 'ottla-ticket': 'guessed' }
   expect(await register(forged)).toEqual([401, expect.any(String)])
-  for (const path of ['/openapi.json', '/', '/v1/metadata/id', '/subjects', '/subjects/a', '/unknown'])
+  for (const path of ['/openapi.json', '/', '/v1/metadata/id', '/subjects', '/subjects/a', '/unknown']) {
     expect((await send(registry, path, undefined, forged))[0], path).toBe(401)
+  }
 })
 
 it.each(['before', 'after'])('S54: a member that joins %s the workers gets no work, and stops none', async (when) => {

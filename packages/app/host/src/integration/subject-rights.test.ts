@@ -96,8 +96,9 @@ it('a producer can add a field, but cannot take the encryption away from the oth
   expect(await send(ADMIN, register, { ...order(PII), ruleSet: { domainRules: [hide] } })).toBe(200)
   await allow('write', 'orders')
   expect(await send(ALICE, register, order(PII, 'note'))).toBe(200)
-  for (const domainRules of [[], [copy, hide]])
+  for (const domainRules of [[], [copy, hide]]) {
     expect(await send(ALICE, register, { ...order(PII, 'note'), ruleSet: { domainRules } })).toBe(403)
+  }
   expect(await send(ALICE, register, order({}, 'note'))).toBe(403)
   await allow('alter-configs', 'orders')
   expect(await send(ALICE, register, order({}, 'note'))).toBe(200)

@@ -50,8 +50,9 @@ async function send(url: string, method: string, headers: object, body?: object)
     body: JSON.stringify(body),
   })
   const text = await response.text()
-  if (!response.ok || /"isError":true|AUTHORIZATION_FAILED/.test(text))
+  if (!response.ok || /"isError":true|AUTHORIZATION_FAILED/.test(text)) {
     throw new Error(`HTTP ${response.status} ${text}`)
+  }
   return text
 }
 
@@ -143,8 +144,9 @@ it('each permission allows its actions through every interface, and no others', 
   // Every attempt works for a super user, so a refusal below is due to the permission.
   expect.soft(await violations(admin, Object.keys(ACTIONS))).toEqual([])
   for (const { permission, user, acls, allows } of rows) {
-    for (const [operation, resource, name] of acls.map((acl) => acl.split(' ')))
+    for (const [operation, resource, name] of acls.map((acl) => acl.split(' '))) {
       await admin.kafka.admin().acls.create({ principal: `User:${user}`, operation, resource, name } as NewAcl)
+    }
     await using session = await open(user)
     expect.soft(await violations(session, allows), permission).toEqual([])
   }

@@ -59,8 +59,9 @@ export class ServiceLogin {
     const proxies = networksOf('--trusted-proxies', trustedProxies)
     if (usersFile !== undefined) return new ServiceLogin({ users: await readUsers(usersFile) }, proxies)
     if (!hasCredentials(cluster)) return null
-    if (cluster.sasl !== undefined)
+    if (cluster.sasl !== undefined) {
       return new ServiceLogin({ clients: new ClientPool({ cluster, clock: new NodeClock() }), topic }, proxies)
+    }
     throw new CliError(
       'this service authenticates to the cluster with a client certificate, so anyone who can reach its port would get its permissions: pass --users a file with one NAME=PASSWORD line per user',
       { exitCode: 2 },

@@ -200,8 +200,9 @@ export class RunningNode {
 function tuneGarbageCollector(config: BrokerConfig): void {
   disablePretenuring()
   avoidNeedlessFullCollections()
-  if (config.properties.has('ottla.remote.storage') || config.text(REMOTE_STORAGE_MANAGER_CONFIG) !== null)
+  if (config.properties.has('ottla.remote.storage') || config.text(REMOTE_STORAGE_MANAGER_CONFIG) !== null) {
     relaxExternalMemoryLimit()
+  }
 }
 
 /**

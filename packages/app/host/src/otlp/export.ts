@@ -37,9 +37,11 @@ export function exportMetrics({ protocol, intervalMs, node, metrics, clock, logg
   const report = (problem: string | null): void => {
     if (problem === lastProblem) return
     lastProblem = problem
-    if (problem === null) logger.log('info', 'the OTLP receiver is accepting metrics again')
-    else
+    if (problem === null) {
+      logger.log('info', 'the OTLP receiver is accepting metrics again')
+    } else {
       logger.log('warn', 'the metrics were not sent: check the receiver and OTEL_EXPORTER_OTLP_ENDPOINT', { problem })
+    }
   }
   const send = (): void => {
     const times = { startTime, endTime: timeOf(clock.now()) }

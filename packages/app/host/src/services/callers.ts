@@ -27,12 +27,14 @@ export interface CallerSettings {
 /** Throws CliError if the options would allow unauthenticated access. */
 export function checkCallers(service: string, host: string, cluster: KafkaOptions): void {
   if (cluster.sasl !== undefined) return
-  if (hasCredentials(cluster))
+  if (hasCredentials(cluster)) {
     throw usageError('every caller would have the rights of the client certificate: use a listener with SASL')
-  if (!isLoopback(host))
+  }
+  if (!isLoopback(host)) {
     throw usageError(
       `without authentication, ${service} listens only on loopback, not on ${host}: use a listener with SASL`,
     )
+  }
 }
 
 export function checkUrls(...addresses: readonly (string | RegistryOptions | undefined)[]): void {

@@ -14,8 +14,9 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
     throw error
   })
   if (existing === null) {
-    if (project.acls.length > 0)
+    if (project.acls.length > 0) {
       draft.notes.push('the ACLs are skipped: this cluster has no authorizer, so it allows everything')
+    }
     return
   }
   const existingKeys = new Set(existing.map(keyOf))
@@ -34,8 +35,9 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
   if (isPruned) planDeletions(existing, desired, draft)
   if (!draft.changes.some(({ kind }) => kind === 'acl')) return
   // CreateAcls and DeleteAcls have no validate-only mode.
-  if ((await mayAlterCluster(draft.kafka.engine)) === false)
+  if ((await mayAlterCluster(draft.kafka.engine)) === false) {
     throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'changing ACLs needs the permission ALTER for the cluster')
+  }
 }
 
 function planDeletions(existing: readonly Acl[], desired: ReadonlyMap<string, Acl>, draft: Draft): void {

@@ -48,8 +48,9 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
       desired,
     )
     for (const { name: key, errors } of checked.configs.flatMap(({ value }) => value ?? [])) {
-      for (const error of errors)
+      for (const error of errors) {
         draft.problems.push(`${configs.get(key)?.location ?? location}: connector ${name}: ${withoutSecrets(error)}`)
+      }
     }
   } catch (error) {
     draft.problems.push(`${location}: connector ${name}: ${withoutSecrets(messageOf(error))}`)
@@ -101,7 +102,8 @@ async function callWorker<T>({ connectUrl }: Draft, method: string, path: string
 
 function errorOf({ code, reason, url, status }: ConnectFailure): Error {
   if (code === 'INVALID_URL' || code === 'INVALID_RESPONSE') return new ProjectError([reason])
-  if (code === 'UNREACHABLE')
+  if (code === 'UNREACHABLE') {
     return new KafkaError('NETWORK_EXCEPTION', `no worker of Kafka Connect responds at ${url}: ${reason}`)
+  }
   return new ProjectError([`the worker at ${url} refuses: ${reason} (${status})`])
 }

@@ -22,9 +22,9 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
   }
   for (const subject of await registry.call<string[]>('GET', '/subjects')) {
     if (isKept(subject)) continue
-    if (await subjects.isReferenced(subject))
+    if (await subjects.isReferenced(subject)) {
       draft.notes.push(`schema ${subject} stays, because another one refers to it`)
-    else {
+    } else {
       const apply = (): Promise<unknown> => registry.call('DELETE', pathOf(subject))
       draft.changes.push({ action: 'delete', kind: 'schema', name: subject, details: [], apply })
     }
@@ -57,9 +57,11 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   ]
   const apply = async (): Promise<void> => {
     if (isNewLevel) await registry.call('PUT', config, { compatibility })
-    if (contract !== undefined && (found === null || changed.length > 0))
+    if (contract !== undefined && (found === null || changed.length > 0)) {
       await registerContract(registry, subject, (await subjects.bodyOf(declared)) as StoredVersion, contract)
-    else if (found === null) await registry.call('POST', `${pathOf(subject)}/versions`, await subjects.bodyOf(declared))
+    } else if (found === null) {
+      await registry.call('POST', `${pathOf(subject)}/versions`, await subjects.bodyOf(declared))
+    }
   }
   const action = latest === undefined ? 'create' : 'update'
   if (details.length > 0) draft.changes.push({ action, kind: 'schema', name: subject, details, apply })
@@ -101,8 +103,9 @@ export class Subjects {
   /** The request that registers a schema. null if one of its references is not registered yet. */
   async bodyOf({ schemaType, schema, references: declared }: DeclaredSchema): Promise<object | null> {
     const references = []
-    for (const { name, to } of declared)
+    for (const { name, to } of declared) {
       references.push({ name, subject: to.subject, version: await this.versionOf(to) })
+    }
     return references.some(({ version }) => version === null) ? null : { schemaType, schema: schema.text, references }
   }
 

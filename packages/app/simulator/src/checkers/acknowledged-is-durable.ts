@@ -24,8 +24,9 @@ export const acknowledgedIsDurable: Checker = {
         if (offset < firstRetainedOffset) continue
         const stored = last?.records.get(offset)
         const mismatch = stored === undefined ? 'is not there' : difference(record, stored)
-        if (mismatch !== null)
+        if (mismatch !== null) {
           found.push(`${record.id}, acknowledged at ${nameOf(topicPartition)} offset ${offset}, ${mismatch}`)
+        }
       }
     }
     return found

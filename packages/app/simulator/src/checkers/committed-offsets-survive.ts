@@ -47,14 +47,17 @@ function allowedOffsets(history: History, read: Op<CommittedOp>, commits: readon
   for (const commit of commits) {
     if (commit.invoked > read.completed || commit.outcome === 'refused') continue
     const topics = topicsOf(history, commit)
-    if (topics.size === 1 && topics.has(topicId) && commit.outcome === 'ok') definite.push(commit)
-    else if (topics.has(topicId) || (mayBeLeftOver(history, read, commit) && history.excuses.allow('old-offset')))
+    if (topics.size === 1 && topics.has(topicId) && commit.outcome === 'ok') {
+      definite.push(commit)
+    } else if (topics.has(topicId) || (mayBeLeftOver(history, read, commit) && history.excuses.allow('old-offset'))) {
       possible.push(commit)
+    }
   }
   const before = definite.filter(({ completed }) => completed < read.invoked)
   const allowed = new Set(before.length === 0 ? [NO_OFFSET] : [])
-  for (const commit of definite)
+  for (const commit of definite) {
     if (!before.some(({ invoked }) => invoked > commit.completed)) allowed.add(commit.offset)
+  }
   for (const { generation, offset } of possible) {
     const isSuperseded = generation >= 0 && before.some((later) => later.generation > generation)
     if (!isSuperseded) allowed.add(offset)

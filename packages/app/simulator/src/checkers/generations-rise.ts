@@ -29,8 +29,9 @@ export const generationsRise: Checker = {
     const found = [...findRegressions(durable, groupOf)]
     const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')
     const uptimes = splitByFaults(interruptions(history), seen)
-    for (const uptime of mayMove ? uptimes.flatMap(byLeaderEpoch) : uptimes)
+    for (const uptime of mayMove ? uptimes.flatMap(byLeaderEpoch) : uptimes) {
       found.push(...findRegressions(uptime, groupOf))
+    }
     const texts = found.map(({ observation, floor }) => {
       const { op, value } = observation
       return `${groupOf(observation)}: a ${op.kind} of ${op.client} is accepted in generation ${value}, after ${floor}`

@@ -12,8 +12,9 @@ export const lastValuesStay: Checker = {
         // After some time, the cleaner also removes the record that deletes a key.
         const shown = values.at(-1) ?? null
         const allowed = last.get(key) ?? [null]
-        if (!allowed.includes(shown))
+        if (!allowed.includes(shown)) {
           found.push(`${key} has the value ${shown}, but ${allowed.join(' or ')} is the last one`)
+        }
         const isInOrder = numbers.every((value, at) => at === 0 || value > numbers[at - 1]!)
         if (!isInOrder) found.push(`${key} had the values ${numbers.join()}`)
         return found

@@ -37,8 +37,9 @@ function* logRegressions(history: History): Generator<string> {
     let highest = -1
     for (const { topicPartition, records } of reads) {
       for (const { offset, leaderEpoch } of records) {
-        if (leaderEpoch < highest)
+        if (leaderEpoch < highest) {
           yield `${nameOf(topicPartition)} offset ${offset} has leader epoch ${leaderEpoch} after ${highest}`
+        }
         highest = Math.max(highest, leaderEpoch)
       }
     }

@@ -42,8 +42,9 @@ function* logStartRegressions(history: History): Generator<string> {
     setsFloor: false,
     mustReachFloor: !mayBeStale(history, seenStart.op),
   }))
-  for (const { observation, floor } of findRegressions([...deletions, ...laterReads], subjectKey))
+  for (const { observation, floor } of findRegressions([...deletions, ...laterReads], subjectKey)) {
     yield textOf(observation, floor)
+  }
   // While the node runs, the log start must also not go back below a value that a client saw.
   const uptimes = splitByFaults(crashes(history), seen)
   const mayMove = history.isReplicated && history.excuses.allow('moved-leader')
@@ -62,8 +63,9 @@ function* unrequestedDeletions(history: History): Generator<string> {
   for (const { topicPartition, value, op } of observedLogStarts(history)) {
     if (expiring.has(topicPartition.topic)) continue
     const maxLogStart = deletableBelow(deletions.get(keyOf(topicPartition)), op.completed)
-    if (value > maxLogStart)
+    if (value > maxLogStart) {
       yield `${nameOf(topicPartition)} starts at ${value} for ${op.client}, but nobody deleted beyond ${maxLogStart}`
+    }
   }
 }
 
@@ -72,8 +74,11 @@ function observedLogStarts(history: History): Observation[] {
   const add = (op: Op & { kind: 'read' | 'offsets' }, value: number): void => {
     if (value >= 0) found.push({ op, topicPartition: op.topicPartition, value, setsFloor: true, mustReachFloor: true })
   }
-  for (const op of unambiguousOps(history, 'read')) if (op.outcome === 'ok') add(op, op.logStartOffset)
-  for (const op of unambiguousOps(history, 'offsets'))
+  for (const op of unambiguousOps(history, 'read')) {
+    if (op.outcome === 'ok') add(op, op.logStartOffset)
+  }
+  for (const op of unambiguousOps(history, 'offsets')) {
     if (op.outcome === 'ok' && op.offsetSpec === 'earliest') add(op, op.offset)
+  }
   return found
 }

@@ -9,7 +9,9 @@ export const noDuplicates: Checker = {
   check(history) {
     const atMostOnceIds = new Set<string>()
     for (const { idempotent, attempts, records } of history.of('produce')) {
-      if (idempotent || attempts <= 1) for (const { id } of records) atMostOnceIds.add(id)
+      if (idempotent || attempts <= 1) {
+        for (const { id } of records) atMostOnceIds.add(id)
+      }
     }
     const firstOffsets = new Map<string, number>()
     const found: string[] = []
@@ -18,8 +20,9 @@ export const noDuplicates: Checker = {
         const id = idOf(record)
         const key = `${keyOf(topicPartition)} ${id}`
         const first = firstOffsets.get(key)
-        if (first === undefined) firstOffsets.set(key, record.offset)
-        else if (first !== record.offset && atMostOnceIds.has(id)) {
+        if (first === undefined) {
+          firstOffsets.set(key, record.offset)
+        } else if (first !== record.offset && atMostOnceIds.has(id)) {
           found.push(`${id} is in ${nameOf(topicPartition)} at offsets ${first} and ${record.offset}`)
         }
       }

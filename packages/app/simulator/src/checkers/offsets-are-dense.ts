@@ -15,8 +15,9 @@ function* gaps(history: History): Generator<string> {
   for (const { topicPartition, fetchOffset, records } of history.of('read')) {
     let expected = fetchOffset
     for (const { offset } of records) {
-      if (offset !== expected)
+      if (offset !== expected) {
         yield `${nameOf(topicPartition)}, read from ${fetchOffset}: found ${offset}, expected ${expected}`
+      }
       expected = offset + 1
     }
   }

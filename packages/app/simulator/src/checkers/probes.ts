@@ -38,8 +38,9 @@ const offsetsWaitForCommit = checker('G10', (op, all) => {
   const isCommitRequested = all.some(
     (end) => end.step === 'commit' && end.number === number && end.invoked < op.completed,
   )
-  if (isOfTransaction && !isCommitRequested)
+  if (isOfTransaction && !isCommitRequested) {
     return `${subject} shows the offset ${number} of a transaction without a commit`
+  }
   if (op.step !== 'fetch-stable-offset') return null
   // A transaction that was committed later had not timed out. So it was open or committed during the fetch.
   const newer = completedBefore(op, all, 'commit-offset-in-transaction').find(

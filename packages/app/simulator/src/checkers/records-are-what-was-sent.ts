@@ -29,8 +29,9 @@ export const recordsAreWhatWasSent: Checker = {
         const mismatch = originError(history, sent, topicPartition, record)
         if (mismatch !== null) found.push(`${location}: ${mismatch}`)
         const before = firstSeen.get(`${keyOf(topicPartition)} ${record.offset}`)
-        if (before === undefined) firstSeen.set(`${keyOf(topicPartition)} ${record.offset}`, record)
-        else if (idOf(before) !== idOf(record) || before.timestamp !== record.timestamp) {
+        if (before === undefined) {
+          firstSeen.set(`${keyOf(topicPartition)} ${record.offset}`, record)
+        } else if (idOf(before) !== idOf(record) || before.timestamp !== record.timestamp) {
           found.push(`${location}: was ${idOf(before)} at first, and ${idOf(record)} later`)
         }
       }
@@ -46,7 +47,9 @@ interface Sent {
 
 function sentById(history: History): Map<string, Sent> {
   const sent = new Map<string, Sent>()
-  for (const op of history.of('produce')) for (const record of op.records) sent.set(record.id, { op, record })
+  for (const op of history.of('produce')) {
+    for (const record of op.records) sent.set(record.id, { op, record })
+  }
   return sent
 }
 

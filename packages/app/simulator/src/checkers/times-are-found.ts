@@ -65,8 +65,9 @@ function errorOf(
 ): string | null {
   const response = records.get(offset)
   if (offset >= 0 && response !== undefined) {
-    if (response.timestamp !== timestamp)
+    if (response.timestamp !== timestamp) {
       return `offset ${offset} has the timestamp ${response.timestamp} in the record, but ${timestamp} in the response`
+    }
     if (timestamp < targetTimestamp) return `offset ${offset} has the older timestamp ${timestamp}`
   }
   if (offset < 0 && mayHide(records, firstRetainedOffset, targetTimestamp)) return null

@@ -77,8 +77,9 @@ function* lostPositions(history: History): Generator<string> {
     if (
       expiring.has(topicPartition.topic) ||
       fetchOffset < deletableBelow(deletions.get(keyOf(topicPartition)), completed)
-    )
+    ) {
       continue
+    }
     yield `${nameOf(topicPartition)}: the position ${fetchOffset} of ${client} is out of range`
   }
 }
@@ -88,8 +89,9 @@ function mayBeOfOlderTopic(history: History, { topicPartition, fetchOffset, invo
   if (!history.hasSeveralBrokers || !history.excuses.allow('older-topic')) return false
   if (
     !history.of('delete-topic').some((op) => op.topic === topicPartition.topic && op.topicId !== topicPartition.topicId)
-  )
+  ) {
     return false
+  }
   return history
     .of('offsets')
     .some(

@@ -111,8 +111,9 @@ export class Client {
   /** A random mutually supported version of at least `minVersion`, so that old versions are exercised too. */
   versionFor(peer: PeerConnection, type: MessageType<unknown>, minVersion: number): number {
     const highest = peer.versionFor(type)
-    if (highest === null || highest < minVersion)
+    if (highest === null || highest < minVersion) {
       throw new ProtocolError(`no version of ${type.name} at or above ${minVersion}`)
+    }
     return this.random.chance(0.5) ? highest : minVersion + this.random.below(highest - minVersion + 1)
   }
 

@@ -174,8 +174,9 @@ export class ConsumerMember {
     // A coordinator that is cut off does not know that another one has taken over. So with several replicas, only a
     // response with a change counts.
     const extendsSession = !this.#history.isReplicated || (!wasUnsure && (isNew || this.owned.join() !== before))
-    if (extendsSession)
+    if (extendsSession) {
       for (const { op } of this.#ownedPartitions.values()) op.untilMs = invokedMs + CONSUMER_SESSION_MS
+    }
   }
 
   #partitionsOf({ topicPartitions }: ConsumerGroupHeartbeatResponseAssignment): PartitionRef[] {
@@ -187,7 +188,9 @@ export class ConsumerMember {
 
   #setAssignment(assigned: readonly PartitionRef[]): void {
     const keys = new Set(assigned.map(keyOf))
-    for (const key of this.owned) if (!keys.has(key)) this.#revoke(key)
+    for (const key of this.owned) {
+      if (!keys.has(key)) this.#revoke(key)
+    }
     for (const topicPartition of assigned) {
       const partition = keyOf(topicPartition)
       if (this.#ownedPartitions.has(partition)) continue

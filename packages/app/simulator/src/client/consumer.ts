@@ -91,7 +91,9 @@ export class Consumer {
       other.topic === topicPartition.topic && other.partition === topicPartition.partition
     const inSessions = [...this.#sessions.values()].flatMap(({ sent }) => [...sent.values()])
     if (![...this.#assigned.values(), ...inSessions].some((other) => isNamesake(other.topicPartition))) return
-    for (const other of this.partitions) if (isNamesake(other)) this.#assigned.delete(keyOf(other))
+    for (const other of this.partitions) {
+      if (isNamesake(other)) this.#assigned.delete(keyOf(other))
+    }
     this.newSession()
   }
 

@@ -131,7 +131,9 @@ export class Producer {
           this.#id = response
           this.#sequences = new Map()
           this.#acknowledgedPartitions = new Set()
-        } else await this.#client.pause(200)
+        } else {
+          await this.#client.pause(200)
+        }
       } catch (error) {
         this.#history.end(op, 'unknown', networkErrorName(error))
         await this.#client.pause(200)
@@ -245,7 +247,9 @@ export class Producer {
         retries.push(batch)
         continue
       }
-      if (typeof response === 'string') this.#history.end(op, 'unknown', response)
+      if (typeof response === 'string') {
+        this.#history.end(op, 'unknown', response)
+      }
       // If a retry is refused, an earlier attempt may still have succeeded.
       else {
         const refused = REFUSALS.has(response) && op.attempts === 1

@@ -151,7 +151,9 @@ export class CoordinationChecks {
         const record = transactionCodec.decode(key, value)!
         this.#transactions.onStateCommitted(record.transactionalId, record.value)
       }
-    } else return
+    } else {
+      return
+    }
     if (!this.#logs.has(name)) this.#logs.set(name, [])
     this.#logs.get(name)!.push(batch)
   }

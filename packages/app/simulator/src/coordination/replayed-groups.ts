@@ -37,9 +37,11 @@ export class ReplayedGroups {
 
   /** `producerId` is -1 outside a transaction. Ignores share groups and streams groups. */
   replay(record: GroupRecord, producerId: number): void {
-    if (record.kind === 'classic') setOrDelete(this.classic, record.group, record.value)
-    else if (record.kind === 'consumer') this.#replayConsumer(record)
-    else if (record.kind === 'offset') {
+    if (record.kind === 'classic') {
+      setOrDelete(this.classic, record.group, record.value)
+    } else if (record.kind === 'consumer') {
+      this.#replayConsumer(record)
+    } else if (record.kind === 'offset') {
       const key = `${record.group} ${record.topic}-${record.partition}`
       if (record.value === null) {
         for (const table of [this.offsets, ...this.pending.values()]) table.delete(key)

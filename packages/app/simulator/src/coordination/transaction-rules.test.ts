@@ -17,9 +17,9 @@ function brokenBy(events: string): string[] {
   for (const event of events.split(', ')) {
     const [what, producer, ...rest] = event.split(' ') as [string, string, ...string[]]
     const [producerId, producerEpoch] = producer.split('/').map(Number) as [number, number]
-    if (what === 'stable')
+    if (what === 'stable') {
       rules.checkLastStableOffset('t-0', { lastStableOffset: Number(producer), highWatermark: end, endOffset: end })
-    else if (['records', 'commit', 'abort'].includes(what)) {
+    } else if (['records', 'commit', 'abort'].includes(what)) {
       const marker =
         what === 'records' ? null : { committed: what === 'commit', coordinatorEpoch: Number(rest[1] ?? 0) }
       rules.onBatchCommitted(`t-${rest[0]}`, { baseOffset: end++, producerId, producerEpoch, marker })

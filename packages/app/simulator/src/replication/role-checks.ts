@@ -122,8 +122,9 @@ export class RoleChecks {
     if (!partition.isLeader) {
       // A leader knows no epochs below its log start. So the follower cannot notice a difference there, as in Kafka. It
       // deletes these records next.
-      if (this.#cluster.brokers.some(({ id }) => (this.#replicaLogOn(id, partition)?.logStartOffset ?? 0) >= end))
+      if (this.#cluster.brokers.some(({ id }) => (this.#replicaLogOn(id, partition)?.logStartOffset ?? 0) >= end)) {
         return
+      }
       if (committed.matches(log, end - 1)) return
       const last = this.#gapsOf(replica).lastCopied(end - 1)
       const text = (): string => `${nameOf(partition)} shows another record at ${last} on broker ${node.id}`

@@ -121,9 +121,11 @@ export class Compaction implements ExtraLoad {
       }
       const isValid = await write(values)
       for (const [key, value] of values) {
-        if (isValid === true) this.#possibleLastValues.set(key, [value])
-        else if (isValid === false)
+        if (isValid === true) {
+          this.#possibleLastValues.set(key, [value])
+        } else if (isValid === false) {
           this.#possibleLastValues.set(key, [...(this.#possibleLastValues.get(key) ?? [null]), value])
+        }
       }
       await sleep(this.#world.clock, random.float() * this.#thinkMs)
     }

@@ -97,7 +97,9 @@ export class ExactlyOnce implements ExtraLoad {
         await sleep(this.#world.clock, random.float() * 3_000)
         if (random.chance(0.4)) await process.pause(random.float() * 12_000)
       }
-      if (this.#isFinished) while (!this.#done) await sleep(this.#world.clock, 1_000)
+      if (this.#isFinished) {
+        while (!this.#done) await sleep(this.#world.clock, 1_000)
+      }
       process.kill()
     }
   }

@@ -70,8 +70,9 @@ export class ShareGroup implements ExtraLoad {
         while (!isOver()) {
           await worker.heartbeat()
           const deliveries = await worker.fetch()
-          if (deliveries.length > 0)
+          if (deliveries.length > 0) {
             await worker.acknowledge(new Map(deliveries.map(({ offset }) => [offset, 'accept'])))
+          }
           await sleep(clock, 100)
         }
         client.close()

@@ -85,13 +85,17 @@ export class Cuts implements TestNetwork {
 
   isCut(a: Party, b: Party): boolean {
     if (b === 'controller' && this.#options.brokers === 1) return false
-    for (const separates of this.#cuts.values()) if (separates(a, b)) return true
+    for (const separates of this.#cuts.values()) {
+      if (separates(a, b)) return true
+    }
     return false
   }
 
   /** Resolves when the brokers whose sessions have ended are fenced. */
   async fenceOverdue(): Promise<void> {
-    for (const [id, { endMs }] of this.#sessions) if (endMs <= this.#options.clock.now()) await this.#fence(id)
+    for (const [id, { endMs }] of this.#sessions) {
+      if (endMs <= this.#options.clock.now()) await this.#fence(id)
+    }
   }
 
   async #fence(id: number): Promise<void> {
@@ -120,8 +124,9 @@ export class Cuts implements TestNetwork {
     const isClient = (endpoint: Endpoint): boolean =>
       endpoint === 'clients' || (typeof endpoint === 'object' && typeof endpoint.clientId === 'string')
     for (const endpoint of given) {
-      if (typeof endpoint === 'number') checkBroker(endpoint, brokers)
-      else if (endpoint !== 'controller' && endpoint !== 'nodes' && !isClient(endpoint)) {
+      if (typeof endpoint === 'number') {
+        checkBroker(endpoint, brokers)
+      } else if (endpoint !== 'controller' && endpoint !== 'nodes' && !isClient(endpoint)) {
         const advice = "Use the id of a broker, 'controller', 'nodes', 'clients' or { clientId }"
         throw new RangeError(`the network has no endpoint ${JSON.stringify(endpoint)}. ${advice}`)
       }

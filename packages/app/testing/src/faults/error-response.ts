@@ -78,11 +78,15 @@ export function errorResponse(apiKey: number, version: number, request: Message,
     const fields = struct.fields.filter((field) => contains(field.versions, version))
     const message = defaultsOf(struct)
     for (const { jsonName: name, type, bigint } of fields) {
-      if (ERROR_CODE.test(name)) message[name] = errorCode
-      else if (name === 'errorMessage') message[name] = errorInfo(errorCode).text
-      else if (/^(baseOffset|highWatermark|committedOffset|nodeId)$/.test(name)) message[name] = bigint ? -1n : -1
-      else if (name in IDENTITIES) message[name] = identityOf(name, requested, message[name])
-      else if (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)) {
+      if (ERROR_CODE.test(name)) {
+        message[name] = errorCode
+      } else if (name === 'errorMessage') {
+        message[name] = errorInfo(errorCode).text
+      } else if (/^(baseOffset|highWatermark|committedOffset|nodeId)$/.test(name)) {
+        message[name] = bigint ? -1n : -1
+      } else if (name in IDENTITIES) {
+        message[name] = identityOf(name, requested, message[name])
+      } else if (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)) {
         const element = type.element.struct
         message[name] = elementsOf(requested).map((one) => mirror(element, one))
       }

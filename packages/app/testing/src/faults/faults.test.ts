@@ -61,8 +61,9 @@ it('fails a fetch within a session, and requests of the admin client', async () 
 /** A request with one element in each array. */
 function sampleOf({ fields }: Struct, version: number): Message {
   const valueOf = (type: Field['type']): unknown => {
-    if (type.kind !== 'primitive')
+    if (type.kind !== 'primitive') {
       return type.kind === 'array' ? [valueOf(type.element)] : sampleOf(type.struct, version)
+    }
     return type.name === 'string' ? 'a' : type.name === 'uuid' ? ZERO_UUID : 1
   }
   const present = fields.filter(({ versions }) => contains(versions, version))

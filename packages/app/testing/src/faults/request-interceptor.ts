@@ -71,9 +71,14 @@ export class RequestInterceptor {
   constructor(options: InterceptorOptions) {
     this.#options = options
     options.cuts.onHealed = () => {
-      for (const id of this.#selfFenced) if (!options.cuts.isCut(id, 'controller')) this.#selfFenced.delete(id)
-      for (const link of this.#links.values())
-        if (!this.#isCut(link)) for (const deliver of link.buffered.splice(0)) deliver()
+      for (const id of this.#selfFenced) {
+        if (!options.cuts.isCut(id, 'controller')) this.#selfFenced.delete(id)
+      }
+      for (const link of this.#links.values()) {
+        if (!this.#isCut(link)) {
+          for (const deliver of link.buffered.splice(0)) deliver()
+        }
+      }
     }
   }
 
@@ -115,7 +120,9 @@ export class RequestInterceptor {
   selfFence(brokerId: number): void {
     if (!this.#options.cuts.isCut(brokerId, 'controller')) return
     this.#selfFenced.add(brokerId)
-    for (const link of this.#links.values()) if (link.brokerId === brokerId) this.#drop(link)
+    for (const link of this.#links.values()) {
+      if (link.brokerId === brokerId) this.#drop(link)
+    }
   }
 
   /** A member is dead if its client has disconnected or is partitioned. */
@@ -165,7 +172,9 @@ export class RequestInterceptor {
     } else if (this.#isCut(link)) {
       frame.own()
       link.buffered.push(() => (link.connection.closed ? frame.respond(null) : this.#admit(frame, link, handle)))
-    } else this.#admit(frame, link, handle)
+    } else {
+      this.#admit(frame, link, handle)
+    }
   }
 
   #admit(frame: Frame, link: ClientLink, handle: () => void): void {
@@ -180,8 +189,9 @@ export class RequestInterceptor {
       }
       return handle()
     }
-    if ('errorCode' in effect)
+    if ('errorCode' in effect) {
       return frame.respond(errorFrame(frame, effect.errorCode, this.#broker(link)!, this.#options.brokers()))
+    }
     const { clock } = this.#options
     frame.own()
     link.delayed++

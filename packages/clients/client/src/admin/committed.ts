@@ -42,8 +42,9 @@ export async function committedOffsets(
     for (const { partitionIndex: partition, errorCode, committedOffset, metadata } of partitions) {
       const item = partitionName({ topic, partition })
       const details = { request: 'OffsetFetch', topic, partition }
-      if (committedOffset > Number.MAX_SAFE_INTEGER) outcomes.fail(item, unsafeOffsetError(committedOffset, details))
-      else if (committedOffset >= 0n || errorCode !== ErrorCode.NONE) {
+      if (committedOffset > Number.MAX_SAFE_INTEGER) {
+        outcomes.fail(item, unsafeOffsetError(committedOffset, details))
+      } else if (committedOffset >= 0n || errorCode !== ErrorCode.NONE) {
         const value = { topic, partition, offset: Number(committedOffset), metadata: metadata ?? '' }
         outcomes.take(item, { errorCode }, details, () => value)
       }

@@ -61,8 +61,9 @@ export class DeadLetters {
     const probe = async (name: string): Promise<void> => {
       try {
         const range = (await currentRanges(this.#engine, name, options)).find(({ from, to }) => from < to)
-        if (range !== undefined && (await beginsWithDeadLetter(this.#engine, range, range.from, options)))
+        if (range !== undefined && (await beginsWithDeadLetter(this.#engine, range, range.from, options))) {
           found.add(name)
+        }
       } catch (error) {
         if (!(error instanceof KafkaError) || !INACCESSIBLE_TOPIC_ERRORS.has(error.code)) throw error
       }
@@ -162,7 +163,9 @@ export class DeadLetters {
       }
       // The group may have been deleted a moment ago.
       const { failed } = await partial(this.#groups.lag(groupId, { ...options, only }))
-      for (const error of failed.values()) if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+      for (const error of failed.values()) {
+        if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+      }
     }
     await forEachConcurrently(listed, PROBE_CONCURRENCY, probe)
     return [...found].sort()

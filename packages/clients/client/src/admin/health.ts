@@ -78,8 +78,9 @@ function minFreeBytes(totalBytes: number): number {
 export function directoryProblems(directories: readonly LogDirectory[]): HealthProblem[] {
   return directories.flatMap(({ brokerId, path, error, totalBytes, usableBytes, isSlow }): HealthProblem[] => {
     const identity = { kind: 'directory', subject: `broker ${brokerId}` } as const
-    if (error !== null)
+    if (error !== null) {
       return [{ ...identity, problem: 'directory offline', details: `cannot use the log directory ${path} (${error})` }]
+    }
     const problems: HealthProblem[] = []
     if (usableBytes !== null && usableBytes < minFreeBytes(totalBytes ?? 0)) {
       problems.push({ ...identity, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` })
@@ -100,10 +101,12 @@ function* replicaProblems(directories: readonly LogDirectory[]): Generator<Healt
         const details = `on broker ${brokerId} has lost ${describeLostOffsets(ranges)}. Run \`ottla cluster accept-loss --dry-run\``
         yield { ...identity, problem: 'data loss', details }
       }
-      if (damage !== undefined)
+      if (damage !== undefined) {
         yield { ...identity, problem: 'damaged replica', details: `is damaged on broker ${brokerId}: ${damage}` }
-      if (tieringProblem !== undefined)
+      }
+      if (tieringProblem !== undefined) {
         yield { ...identity, problem: 'tiered storage', details: `is failing on broker ${brokerId}: ${tieringProblem}` }
+      }
     }
   }
 }

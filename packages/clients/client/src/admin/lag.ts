@@ -160,7 +160,9 @@ function findTimestamp(bytes: Buffer, at: number, offset: number): number | null
   if (!cursor.open(bytes, at, BATCH_LIMITS)) {
     return cursor.tooLarge && !isLogAppendTime(bytes, at) ? batchBaseTimestamp(bytes, at) : null
   }
-  while (cursor.next()) if (cursor.offset >= offset) return cursor.timestamp
+  while (cursor.next()) {
+    if (cursor.offset >= offset) return cursor.timestamp
+  }
   return null
 }
 

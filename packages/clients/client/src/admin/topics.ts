@@ -104,7 +104,9 @@ export class Topics {
    */
   async create(topics: OneOrMany<string | NewTopic>, options: ChangeOptions = {}): Promise<CreatedTopic[]> {
     checkOptions('`topics.create`', options, CHANGE_OPTIONS)
-    for (const topic of toArray(topics)) if (typeof topic !== 'string') checkOptions('a topic', topic, NEW_TOPIC_FIELDS)
+    for (const topic of toArray(topics)) {
+      if (typeof topic !== 'string') checkOptions('a topic', topic, NEW_TOPIC_FIELDS)
+    }
     const requested = toArray(topics).map(toCreatableTopic)
     let lacksDefaults = false
     const request = (list: CreatableTopic[]): Promise<CreateTopicsResponse> => {

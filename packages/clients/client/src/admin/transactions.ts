@@ -108,8 +108,9 @@ export class Transactions {
       const { transactionStates } = await this.#engine.call(type, body, broker(brokerId), options)
       for (const state of transactionStates) {
         if (state.errorCode === ErrorCode.TRANSACTIONAL_ID_NOT_FOUND) continue
-        if (state.errorCode !== ErrorCode.NONE)
+        if (state.errorCode !== ErrorCode.NONE) {
           throw brokerError(state.errorCode, null, { request: 'DescribeTransactions' })
+        }
         described.push(descriptionOf(state))
       }
     }
@@ -178,8 +179,9 @@ export class Transactions {
       options,
     )
     const errorCode = response.markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE
-    if (errorCode !== ErrorCode.NONE)
+    if (errorCode !== ErrorCode.NONE) {
       throw brokerError(errorCode, null, { request: 'WriteTxnMarkers', topic, partition })
+    }
   }
 }
 

@@ -220,8 +220,9 @@ export class BatchReader {
     for (const { key, value } of result.records ?? []) {
       this.#listBytes += OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
     }
-    for (const record of result.records ?? [])
+    for (const record of result.records ?? []) {
       if (record.offset >= this.position) records.push(this.#toLegacyRecord(record))
+    }
     this.position = Math.max(this.position, lastOffsetOf(bytes, at) + 1)
   }
 

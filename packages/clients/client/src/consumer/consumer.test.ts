@@ -25,7 +25,9 @@ describe('a consumer without a group', () => {
     count: number,
   ): Promise<R[]> => {
     const records: R[] = []
-    for await (const record of consumer) if (records.push(record) >= count) break
+    for await (const record of consumer) {
+      if (records.push(record) >= count) break
+    }
     return records
   }
   const valuesOf = (records: readonly ConsumerRecord[]): string[] => records.map(({ value }) => String(value))
@@ -42,7 +44,9 @@ describe('a consumer without a group', () => {
           await topics.delete('recreated')
           await fill('recreated', 1)
           ids.push(kafka.engine.metadata.topic('recreated')!.id)
-        } else consumer.stop()
+        } else {
+          consumer.stop()
+        }
         logs.push(batch.log)
       },
     })
@@ -223,7 +227,9 @@ describe('a consumer without a group', () => {
     const { signal } = controller
     await using consumer = kafka.consumer({ topics: ['stream'], autoOffsetReset: 'earliest', signal })
     const seen: string[] = []
-    for await (const { value } of consumer.stream()) if (seen.push(String(value)) === 10) controller.abort()
+    for await (const { value } of consumer.stream()) {
+      if (seen.push(String(value)) === 10) controller.abort()
+    }
     expect(seen.length).toBe(10)
   })
 

@@ -173,8 +173,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     this.#hasCalledSubscribe = true
     await this.#subscriber.change([...topics])
     // A consumer that has been running without topics starts now. As usual, `run` reports a failure to join.
-    if (this.#isConsuming && this.#failure === null)
+    if (this.#isConsuming && this.#failure === null) {
       this.#subscriber.start().catch((error: unknown) => this.#fetcher.fail(error))
+    }
   }
 
   /**
@@ -190,7 +191,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       this.#registerTypedTopic(one.topic)
       requested.set(keyOf(nameOf(one.topic), one.partition), one)
     }
-    for (const [key, partition] of this.#fetcher.partitions) if (!requested.has(key)) this.#fetcher.remove(partition)
+    for (const [key, partition] of this.#fetcher.partitions) {
+      if (!requested.has(key)) this.#fetcher.remove(partition)
+    }
     for (const [key, { topic, partition, offset }] of requested) {
       const known = this.#fetcher.partitions.get(key)
       if (known !== undefined && offset !== undefined) known.seek(offset)
@@ -215,9 +218,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    */
   async commit(what?: ConsumerRecord<unknown, unknown> | readonly OffsetAndMetadata[]): Promise<void> {
     const group = this.#requireGroup()
-    if (what === undefined) await group.commitAllProcessed()
-    else if (Array.isArray(what)) await group.commit(what as readonly OffsetAndMetadata[])
-    else {
+    if (what === undefined) {
+      await group.commitAllProcessed()
+    } else if (Array.isArray(what)) {
+      await group.commit(what as readonly OffsetAndMetadata[])
+    } else {
       const { topic, partition, offset, leaderEpoch } = what as ConsumerRecord<unknown, unknown>
       await group.commit([{ topic, partition, offset: offset + 1, leaderEpoch }])
     }
@@ -285,8 +290,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (this.#group?.hasPollTimedOut === true) return 'a handler has exceeded `maxPollIntervalMs`'
     const cutoff = fetchCutoff(this.#settings, this.#engine.world.clock.monotonic())
     for (const assigned of this.#fetcher.partitions.values()) {
-      if (isFetchStalled(assigned, this.#fetcher.sessionOf(assigned), cutoff))
+      if (isFetchStalled(assigned, this.#fetcher.sessionOf(assigned), cutoff)) {
         return `topic "${assigned.topic}" partition ${assigned.partition} cannot be fetched`
+      }
       if (assigned.hasSerdeOutage) return `the deserializer of topic "${assigned.topic}" is waiting for a service`
     }
     return null

@@ -54,7 +54,9 @@ export function deserialize(
               truncateAt(i, deserializationError(part, record, cause)),
             ),
           )
-        } else decoded[part] = result
+        } else {
+          decoded[part] = result
+        }
       } catch (cause) {
         truncateAt(i, deserializationError(part, record, cause))
       }
@@ -70,8 +72,9 @@ function deserializationError(
   cause: unknown,
 ): KafkaError {
   const reason = toError(cause).message
-  if (readFailureCause(cause) === 'setup')
+  if (readFailureCause(cause) === 'setup') {
     return new KafkaError('INVALID_ARGUMENT', reason, { topic, partition, cause })
+  }
   const message =
     `the ${part} of the record at offset ${offset} of topic "${topic}" partition ${partition} cannot be read: ${reason}. ` +
     `To skip this record, seek to offset ${offset + 1}.`

@@ -185,8 +185,9 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       this.retry?.validateRedriven(raw[0]!) ??
       (typedTopic === undefined ? this.retry?.validateUntyped(raw[0]!) : null) ??
       null
-    if (typedTopic === undefined && originError === null)
+    if (typedTopic === undefined && originError === null) {
       return new Batch<R>(partition, log, raw, originals as readonly unknown[] as R[])
+    }
     const { version } = partition
     let result =
       originError === null

@@ -232,7 +232,9 @@ export class Fetcher {
   }
 
   #run(): void {
-    if (this.#account !== null) for (const partition of this.#dirty) this.#account.trim(partition)
+    if (this.#account !== null) {
+      for (const partition of this.#dirty) this.#account.trim(partition)
+    }
     const now = this.#engine.world.clock.monotonic()
     const { bufferBytes, maxPartitionFetchBytes, fetchMaxBytes, fetchesWhenFull } = this.#settings
     const freeBytes = bufferBytes - this.#bufferedBytes
@@ -248,8 +250,9 @@ export class Fetcher {
     }
     this.#dirty.clear()
     const allowedBytes = fetchesWhenFull ? Math.max(freeBytes, maxPartitionFetchBytes) : freeBytes
-    if (allowedBytes > 0)
+    if (allowedBytes > 0) {
       for (const [id, source] of this.#brokerStates) this.#fetch(id, source, Math.min(allowedBytes, fetchMaxBytes))
+    }
     if (this.#toResolve.size > 0 && !this.#isResolvingOffsets) void this.#resolveOffsets([...this.#toResolve])
   }
 
@@ -278,9 +281,11 @@ export class Fetcher {
     this.#toResolve.delete(partition)
     if (partition.notBefore > now) this.#reviewAllAt(partition.notBefore)
     const isSuspended = partition.paused || partition.isDeliverySuspended || partition.notBefore > now
-    if (isSuspended || partition.bufferedBytes >= this.#prefetchBytes) this.#removeFromSession(partition)
-    else if (partition.start === null) this.#addToSession(partition, now)
-    else {
+    if (isSuspended || partition.bufferedBytes >= this.#prefetchBytes) {
+      this.#removeFromSession(partition)
+    } else if (partition.start === null) {
+      this.#addToSession(partition, now)
+    } else {
       this.#removeFromSession(partition)
       // A partition without a leader must not delay the start offsets of the others.
       const isOffline = this.#engine.metadata.topic(partition.topic)?.partitions[partition.partition]?.leader === -1
@@ -304,9 +309,11 @@ export class Fetcher {
       this.#retryLater(partition)
       return
     }
-    if (now < partition.preferredUntil && metadata.brokers.has(partition.preferredReplica))
+    if (now < partition.preferredUntil && metadata.brokers.has(partition.preferredReplica)) {
       this.#reviewAllAt(partition.preferredUntil)
-    else partition.preferredReplica = -1
+    } else {
+      partition.preferredReplica = -1
+    }
     const source = this.#moveTo(partition, partition.preferredReplica >= 0 ? partition.preferredReplica : leader.leader)
     if (source.immediate?.covers(partition) === true) return
     const target = {
@@ -318,8 +325,9 @@ export class Fetcher {
       generation: partition.fetchGeneration,
     }
     source.session.set(target)
-    if (source.isPolling && !partition.caughtUp && !source.session.covers(partition))
+    if (source.isPolling && !partition.caughtUp && !source.session.covers(partition)) {
       source.urgent.set(partition, target)
+    }
   }
 
   #moveTo(partition: AssignedPartition, id: number): BrokerFetchState {
@@ -384,7 +392,9 @@ export class Fetcher {
     if (immediate) {
       source.immediate = null
       this.#markDirty(session.requested)
-    } else source.isPolling = false
+    } else {
+      source.isPolling = false
+    }
     this.wake()
   }
 
@@ -531,11 +541,16 @@ export class Fetcher {
     this.#isResolvingOffsets = true
     try {
       const failed = await resolveOffsets(this.#engine, partitions, this.#settings)
-      if (!this.#closed) for (const partition of failed) this.#retryLater(partition)
+      if (!this.#closed) {
+        for (const partition of failed) this.#retryLater(partition)
+      }
     } catch (error) {
       if (this.#closed) return
-      if (isOutage(error)) for (const partition of partitions) this.#retryLater(partition)
-      else this.fail(error)
+      if (isOutage(error)) {
+        for (const partition of partitions) this.#retryLater(partition)
+      } else {
+        this.fail(error)
+      }
     } finally {
       this.#isResolvingOffsets = false
       this.#markDirty(partitions)

@@ -172,8 +172,9 @@ function watchNewPartitions({ engine }: Kafka, consumer: Consumer, ranges: Map<s
   const addMissing = (): void => {
     const added: PartitionRange[] = []
     for (const topic of topics) {
-      for (const { index: partition } of engine.metadata.topic(topic)?.partitions ?? [])
+      for (const { index: partition } of engine.metadata.topic(topic)?.partitions ?? []) {
         if (!ranges.has(`${topic}/${partition}`)) added.push({ topic, partition, from: 0, to: null })
+      }
     }
     for (const range of added) ranges.set(`${range.topic}/${range.partition}`, range)
     if (added.length > 0) consumer.assign([...consumer.assignment, ...added])

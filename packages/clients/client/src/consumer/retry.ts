@@ -85,12 +85,14 @@ export class RetryPolicy {
     if (name === null) return []
     const topics = new Topics(this.#engine)
     let problem = (await partial(topics.describe(name))).failed.get(name)
-    if (problem?.code === 'UNKNOWN_TOPIC_OR_PARTITION' && create)
+    if (problem?.code === 'UNKNOWN_TOPIC_OR_PARTITION' && create) {
       problem = (await partial(topics.create(name))).failed.get(name)
+    }
     if (problem === undefined || problem.code === 'TOPIC_ALREADY_EXISTS') return [name]
     const message = `dead letters cannot be redriven to this group. Create the topic "${name}", and allow the group to read it`
-    if (!this.#hasWarned)
+    if (!this.#hasWarned) {
       this.#engine.world.logger.log('warn', message, { groupId: this.#groupId, reason: problem.message })
+    }
     this.#hasWarned = true
     return []
   }
@@ -162,8 +164,9 @@ export class RetryPolicy {
         return
       } catch (error) {
         const isRetriable = !isNonRetriable(error)
-        if (!isRetriable || failed + 1 >= attempts || isStale())
+        if (!isRetriable || failed + 1 >= attempts || isStale()) {
           return await this.routeFailure(raw, error, isRetriable, span, attempt, spans.decrypted)
+        }
         await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_MS, MAX_RETRY_MS))
       }
     }

@@ -66,8 +66,9 @@ export class KeyedRun<R extends AnyRecord> {
       partitionQueue.push(started)
       this.#pendingCount++
       batch.from.busy++
-      if (queue !== undefined) queue.push(started)
-      else {
+      if (queue !== undefined) {
+        queue.push(started)
+      } else {
         this.#keyQueues.set(key, [started])
         void this.#process(key)
       }
@@ -101,8 +102,9 @@ export class KeyedRun<R extends AnyRecord> {
     const name = `${from.key}#${from.version}`
     let partitionQueue = this.#partitionQueues.get(name)
     if (partitionQueue === undefined) {
-      for (const [old, [first]] of this.#partitionQueues)
+      for (const [old, [first]] of this.#partitionQueues) {
         if (first?.batch.isInvalidated ?? true) this.#partitionQueues.delete(old)
+      }
       partitionQueue = []
       this.#partitionQueues.set(name, partitionQueue)
     }

@@ -9,8 +9,9 @@ it('bounds batches with maxBatchRecords, including redelivered ones', async () =
   )
   for (const isRedelivery of [false, true]) {
     const consumer = kafka.consumer({ topics: ['orders'], autoOffsetReset: 'earliest' })
-    if (isRedelivery)
+    if (isRedelivery) {
       await expect(consumer.run({ eachBatch: () => Promise.reject(new Error('no')) })).rejects.toThrow('no')
+    }
     const sizes: number[] = []
     await consumer.run({
       maxBatchRecords: 10,

@@ -63,7 +63,9 @@ export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOption
   }
   if (orderedBy === 'key' && eachRecord !== undefined) {
     await new KeyedRun(feed, eachRecord, concurrency, hasFailed, fail).run()
-  } else await Promise.all(Array.from({ length: concurrency }, worker))
+  } else {
+    await Promise.all(Array.from({ length: concurrency }, worker))
+  }
   if (hasFailed()) throw failures[0]
 }
 

@@ -70,8 +70,9 @@ export class Subscriber {
       if (feed.retry !== null) feed.retry.subscription = topics
       if (group !== null) return group.subscribe(names, added)
       const subscribed = new Set(names)
-      for (const partition of fetcher.partitions.values())
+      for (const partition of fetcher.partitions.values()) {
         if (!subscribed.has(partition.topic)) fetcher.remove(partition)
+      }
       if (this.#started !== null) this.#addMissingPartitions('reset')
     })
   }
@@ -91,7 +92,9 @@ export class Subscriber {
     ])
     await this.#requireTopics([...names])
     const all = patterns.length === 0 ? [] : await engine.allTopics()
-    for (const { name, isInternal } of all) if (!isInternal && includesTopic(patterns, name)) names.add(name)
+    for (const { name, isInternal } of all) {
+      if (!isInternal && includesTopic(patterns, name)) names.add(name)
+    }
     return [...names].sort()
   }
 

@@ -128,7 +128,9 @@ export class Ledger {
     const configs = { 'cleanup.policy': 'compact', 'compression.type': 'uncompressed' }
     const requested = { name: this.name, partitions: 1, replicationFactor, configs }
     const { failed } = await partial(new Topics(this.#engine).create(requested, this.#options))
-    for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    for (const error of failed.values()) {
+      if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    }
     this.#exists = true
   }
 
@@ -201,8 +203,9 @@ export class Ledger {
     this.#handoverWork += this.#spanCount
     if (this.#handoverWork > MAX_HANDOVER_WORK || !ends.every(Number.isSafeInteger)) throw this.#invalidEntryError()
     for (const [key, { topicId, partition, spans }] of this.#entries) {
-      if (topicId === from)
+      if (topicId === from) {
         this.#entries.set(key, { topicId: to, partition, spans: spansBelow(spans, ends[partition] ?? 0) })
+      }
     }
   }
 

@@ -56,8 +56,9 @@ export async function countWaiting(
   for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
     if (batchMagic(bytes, at) < 2 || !(aborted.isAborted(bytes, at) || isControlBatch(bytes, at))) continue
     const offset = Math.max(from, batchBaseOffset(bytes, at))
-    if (!ledger.has({ ...range, offset }))
+    if (!ledger.has({ ...range, offset })) {
       count -= Math.max(0, Math.min(range.to, lastOffsetOf(bytes, at) + 1) - offset)
+    }
   }
   return count
 }

@@ -144,8 +144,9 @@ function targetOf(
     }
     return { topic: toOriginal, record: recordOf(letter, withoutFailure(headers)) }
   }
-  if (group === null)
+  if (group === null) {
     return `They name no group, like the dead letters of Connect, Streams and Spring. ${TO_ORIGINAL_ADVICE}`
+  }
   const topic = redriveTopicOf(group)
   if (!topics.has(topic)) {
     return (

@@ -111,8 +111,9 @@ async function callLeader<Q, R, P extends TopicPartition, A extends { readonly e
     const earlier = results.get(partitions[0]!)
     const response = await deadline.within(attempt, () => (earlier instanceof KafkaError ? earlier : null))
     const responses = new Map<string, A>()
-    for (const { topic, partition, partitionResponse: one } of request.partitionResponses(response))
+    for (const { topic, partition, partitionResponse: one } of request.partitionResponses(response)) {
       responses.set(`${topic}/${partition}`, one)
+    }
     for (const requested of partitions) {
       const { topic, partition } = requested
       const one = responses.get(`${topic}/${partition}`)

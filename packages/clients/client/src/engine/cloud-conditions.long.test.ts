@@ -243,10 +243,12 @@ describe.each(['token', 'connect'])('while %s hangs', { timeout: 45_000 }, (step
     await eventually(() => send(kafka).then(() => served.size)).toBe(consumers.length)
     await disconnect()
     // These never find their coordinators.
-    for (const groupProtocol of ['consumer', 'classic'] as const)
+    for (const groupProtocol of ['consumer', 'classic'] as const) {
       runs.push(kafka.consumer({ topics, groupId: 'late', groupProtocol }).run(() => {}))
-    for (const groupId of ['consumer', 'classic'])
+    }
+    for (const groupId of ['consumer', 'classic']) {
       kafka.engine.forget(groupCoordinator(groupId), ErrorCode.NOT_COORDINATOR)
+    }
     runs.push(kafka.shareConsumer({ topics, groupId: 'late-share' }).run(() => {}))
     await eventually(() => hang).toHaveBeenCalled()
     await kafka.close()

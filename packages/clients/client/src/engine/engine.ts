@@ -153,8 +153,9 @@ export class Engine {
       if (to.kind === 'any' && channel !== null && channel.failures > 0) this.avoid(channel.address)
       throw this.#toClientError(error, to, request, channel)
     }
-    if (type.key === MetadataRequestType.key && this.#metadataSource?.address !== channel.address)
+    if (type.key === MetadataRequestType.key && this.#metadataSource?.address !== channel.address) {
       this.#metadataSource = { address: channel.address, repeats: 0 }
+    }
     const errorCode = errorOf(response)
     if (errorCode === ErrorCode.NONE) return response
     if (errorCode === ErrorCode.REQUEST_TIMED_OUT) this.avoid(channel.address)
@@ -233,10 +234,11 @@ export class Engine {
   forget(to: Destination, errorCode: number): void {
     const { refresh } = errorInfo(errorCode)
     const broken = BROKER_FAILURE_ERRORS.has(errorCode)
-    if (to.kind === 'coordinator' && (broken || refresh === 'refresh'))
+    if (to.kind === 'coordinator' && (broken || refresh === 'refresh')) {
       this.#coordinators.delete(`${to.type}:${to.key}`)
-    else if (errorCode === ErrorCode.REBOOTSTRAP_REQUIRED) this.metadata.forgetBrokers()
-    else if (to.kind !== 'any' && (broken || refresh === 'metadata' || errorCode === ErrorCode.NOT_CONTROLLER)) {
+    } else if (errorCode === ErrorCode.REBOOTSTRAP_REQUIRED) {
+      this.metadata.forgetBrokers()
+    } else if (to.kind !== 'any' && (broken || refresh === 'metadata' || errorCode === ErrorCode.NOT_CONTROLLER)) {
       if (to.kind === 'leader') void this.refresh([to.topic]).catch(() => {})
       else void this.refresh().catch(() => {})
     }
@@ -318,8 +320,9 @@ export class Engine {
     const topics = Array.from(names, (name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: create })
     const isRepeat = this.metadata.names().some((name) => names.has(name))
-    if (isRepeat && this.#metadataSource !== null && ++this.#metadataSource.repeats > MAX_REFRESHES_PER_BROKER)
+    if (isRepeat && this.#metadataSource !== null && ++this.#metadataSource.repeats > MAX_REFRESHES_PER_BROKER) {
       this.#rotateMetadataSource()
+    }
     const response = await this.call(MetadataRequestType, body, anyBroker)
     if (this.metadata.learn(response) === 'stale') this.#rotateMetadataSource()
     // A refresh of some topics must not postpone the periodic refresh of the others.

@@ -118,8 +118,9 @@ export class Metadata {
     this.clusterId = response.clusterId
     this.controllerId = response.controllerId
     this.#brokers.clear()
-    for (const { nodeId, host, port, rack } of response.brokers)
+    for (const { nodeId, host, port, rack } of response.brokers) {
       this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
+    }
     const stale = response.topics.filter((topic) => !this.#updateTopic(topic))
     this.#notifyListeners('refresh')
     return stale.length > 0 ? 'stale' : 'current'
@@ -137,8 +138,9 @@ export class Metadata {
   ): boolean {
     const known = this.#topics.get(topic)
     const old = known?.info?.partitions[partition]
-    if (known === undefined || old === undefined || hint.leaderId < 0 || hint.leaderEpoch <= old.leaderEpoch)
+    if (known === undefined || old === undefined || hint.leaderId < 0 || hint.leaderEpoch <= old.leaderEpoch) {
       return false
+    }
     for (const { nodeId, host, port, rack } of endpoints) this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
     if (!this.#brokers.has(hint.leaderId)) return false
     const info = known.info!
@@ -176,8 +178,9 @@ export class Metadata {
     // exists.
     const isDeleted = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const info = errorCode === ErrorCode.NONE ? topicInfo(topic, before) : isDeleted ? null : old
-    if (info !== null && before !== null && before.id !== info.id && before.id !== ZERO_UUID)
+    if (info !== null && before !== null && before.id !== info.id && before.id !== ZERO_UUID) {
       replaced = { id: before.id, reports: 0 }
+    }
     this.#indexById(name, old, info)
     const lastKnown = info ?? (before?.id === ZERO_UUID ? null : before)
     this.#topics.set(name, { info, lastKnown, replaced, errorCode, lastUsedCycle })
@@ -220,11 +223,12 @@ function hasConsecutivePartitions({ partitions }: MetadataResponseTopic): boolea
  * kept, and so are partitions that the broker does not know yet. Throws a KafkaError if the response is malformed.
  */
 export function topicInfo(topic: MetadataResponseTopic, old: TopicInfo | null = null): TopicInfo {
-  if (!hasConsecutivePartitions(topic))
+  if (!hasConsecutivePartitions(topic)) {
     throw new KafkaError(
       'CORRUPT_MESSAGE',
       `the broker lists partitions of ${topic.name} that are not numbered consecutively from 0`,
     )
+  }
   // Without ids, fewer partitions may also mean that the topic was recreated.
   const partitions = old?.id === topic.topicId && old.id !== ZERO_UUID ? [...old.partitions] : []
   for (const partition of [...topic.partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {

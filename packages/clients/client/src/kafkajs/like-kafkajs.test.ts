@@ -77,8 +77,9 @@ it('emits FETCH only when the consumer has its position, reports markers, and lo
   const kafka = kafkaOf({ logLevel: logLevel.INFO, logCreator: () => (entry) => void logs.push(entry) })
   const consumer = closing(kafka.consumer({ groupId: 'events', maxWaitTimeInMs: 5 }))
   const order = new Set<string>()
-  for (const name of ['FETCH', 'FETCH_START', 'GROUP_JOIN', 'CONNECT'] as const)
+  for (const name of ['FETCH', 'FETCH_START', 'GROUP_JOIN', 'CONNECT'] as const) {
     consumer.on(consumer.events[name], () => order.add(name))
+  }
   const batches: string[] = []
   consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) =>
     batches.push(`${payload.batchSize} up to ${payload.lastOffset}`),

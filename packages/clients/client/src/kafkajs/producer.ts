@@ -190,8 +190,9 @@ class ProducerPool {
           guarded(async () => {
             await Promise.all(pendingSends)
             await inner.commit()
-            for (const { groupId, offsets } of sentOffsets)
+            for (const { groupId, offsets } of sentOffsets) {
               for (const listener of this.#commitListeners) listener(groupId, offsets)
+            }
           }),
         abort: () => guarded(() => inner.abort()),
         isActive: () => inner.isActive,
@@ -296,8 +297,9 @@ function headersOf(headers: NonNullable<Message['headers']>): NonNullable<Engine
 function checkTopics({ topicMessages = [] }: ProducerBatch): void {
   for (const { topic, messages } of topicMessages) {
     if (!topic) throw new KafkaJSNonRetriableError('Invalid topic')
-    if (!messages)
+    if (!messages) {
       throw new KafkaJSNonRetriableError(`Invalid messages array [${String(messages)}] for topic "${topic}"`)
+    }
     const bad = messages.find(({ value }) => value === undefined)
     if (bad === undefined) continue
     const message = `Invalid message without value for topic "${topic}": ${JSON.stringify(bad)}`

@@ -37,7 +37,9 @@ export function planDrain(brokers: readonly PlanBroker[], partitions: readonly P
     brokers.filter((broker) => broker.id !== id),
     partitions,
   )
-  for (const entry of plan.entries) if (entry.target.includes(id)) plan.replace(entry, id)
+  for (const entry of plan.entries) {
+    if (entry.target.includes(id)) plan.replace(entry, id)
+  }
   plan.balanceLeaders((entry) => entry.replicas.includes(id))
   return plan.moves()
 }
@@ -79,7 +81,9 @@ class Plan {
     }))
     this.#racks = new Map(brokers.map(({ id, rack }) => [id, rack]))
     this.#loads = new Map(brokers.map(({ id }) => [id, { id, entries: new Set(), bytes: 0 }]))
-    for (const entry of this.entries) for (const id of entry.target) this.#updateLoad(id, entry, 1)
+    for (const entry of this.entries) {
+      for (const id of entry.target) this.#updateLoad(id, entry, 1)
+    }
   }
 
   moves(alsoInclude: (move: Move) => boolean = () => false): Move[] {
@@ -215,8 +219,9 @@ class Plan {
       if (id !== from && ledByBroker.get(id)!.size <= limit) return pathTo(reached, id)
       for (const entry of ledByBroker.get(id)!) {
         if (!mayChange(entry)) continue
-        for (const to of entry.target)
+        for (const to of entry.target) {
           if (ledByBroker.has(to) && !reached.has(to)) reached.set(to, { entry, to, before: id })
+        }
       }
     }
     return null

@@ -43,8 +43,9 @@ export async function removeThrottle(admin: Admin): Promise<boolean> {
   const topicResources = topics.map(({ name }): ConfigResource => ({ type: 'topic', name }))
   // These come first, because they need no particular broker.
   const removed = [await removeFrom(admin, [{ type: 'broker', name: '' }]), await removeFrom(admin, topicResources)]
-  for (const id of await aliveBrokers(admin))
+  for (const id of await aliveBrokers(admin)) {
     removed.push(await removeFrom(admin, [{ type: 'broker', name: String(id) }]))
+  }
   return removed.includes(true)
 }
 

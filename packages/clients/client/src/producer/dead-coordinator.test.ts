@@ -19,7 +19,9 @@ it('a transactional producer finds the next coordinator while the old one is dea
     autoOffsetReset: 'earliest',
     isolationLevel: 'read_committed',
   })
-  for await (const { value } of consumer) if (values.push(String(value)) === 2) break
+  for await (const { value } of consumer) {
+    if (values.push(String(value)) === 2) break
+  }
   expect(values).toEqual(['before', 'after'])
   await producer.close()
 }, 30_000)

@@ -10,8 +10,9 @@ it("chooses the partitions of Java's producer", () => {
     const vector = JSON.parse(line) as { hex: string; murmur2: number; partitions: Record<string, number> }
     const key = Buffer.from(vector.hex, 'hex')
     expect(murmur2(key)).toBe(vector.murmur2)
-    for (const [count, partition] of Object.entries(vector.partitions))
+    for (const [count, partition] of Object.entries(vector.partitions)) {
       expect(partitionOfKey(key, Number(count))).toBe(partition)
+    }
   }
   expect(lines.length).toBeGreaterThan(20)
 })

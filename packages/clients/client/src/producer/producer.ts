@@ -54,8 +54,9 @@ export class Producer {
   async beginTransaction(): Promise<Transaction> {
     const { transactions } = this.#sender
     if (transactions === null) throw invalid('set `transactionalId` to use transactions.')
-    if (this.#transaction?.isActive === true)
+    if (this.#transaction?.isActive === true) {
       throw invalid('the previous transaction is still open. Commit or abort it first.')
+    }
     const transaction = new Transaction(transactions, {
       add: (topic, records, sendOptions) => this.#add(topic, records, sendOptions),
       flush: () => this.flush(),
@@ -229,7 +230,9 @@ export class Producer {
     options?: RecordOptions,
   ): Promise<RecordMetadata[]> {
     // This runs for each `send`, so only an unknown name pays for the full check.
-    for (const name in options) if (!(name in SEND_OPTIONS)) checkOptions('`send`', options, SEND_OPTIONS)
+    for (const name in options) {
+      if (!(name in SEND_OPTIONS)) checkOptions('`send`', options, SEND_OPTIONS)
+    }
     if (!this.#spans.isActive) return this.#enqueue(topic, records, options)
     const name = typeof topic === 'string' ? topic : topic.name
     return this.#spans.send(name, records, this.#tracesOnlyAdopted, (traced, encryption) =>

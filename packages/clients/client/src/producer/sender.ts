@@ -361,11 +361,12 @@ export class Sender {
     }
     // A recreated topic's old id cannot be resolved, which leaves its batches without a result.
     for (const ofTopic of pending.values()) {
-      for (const { queue, batch } of ofTopic.values())
+      for (const { queue, batch } of ofTopic.values()) {
         queue.handleNoResponse(
           batch,
           new KafkaError('UNKNOWN_SERVER_ERROR', 'the Produce response has no result for a batch'),
         )
+      }
     }
   }
 

@@ -88,8 +88,9 @@ export class TopicQueue {
       this.#waiting.shift()
       const { pendingSend } = next
       const records = this.#withCustomPartitions(info, next.records, pendingSend)
-      for (let index = 0; index < records.length; index++)
+      for (let index = 0; index < records.length; index++) {
         this.#appendToPartition(info, records[index]!, pendingSend, index)
+      }
     }
   }
 
@@ -103,8 +104,9 @@ export class TopicQueue {
     if (partitioner === null) return records
     this.#isPartitioning = true
     try {
-      for (const record of records)
+      for (const record of records) {
         if (record.partition < 0) record.partition = customPartition(partitioner, info, record)
+      }
       return records
     } catch (error) {
       pendingSend.failAll(toError(error))
@@ -165,9 +167,11 @@ export class TopicQueue {
   async #fetchMetadata(): Promise<void> {
     this.#isFetchingMetadata = true
     try {
-      if (this.#engine.metadata.topic(this.name) === null)
+      if (this.#engine.metadata.topic(this.name) === null) {
         await this.#engine.topics([this.name], { create: this.#settings.allowAutoTopicCreation })
-      else await this.#awaitNewPartitions()
+      } else {
+        await this.#awaitNewPartitions()
+      }
       this.#isFetchingMetadata = false
     } catch (error) {
       this.#isFetchingMetadata = false
@@ -206,7 +210,9 @@ export class TopicQueue {
 }
 
 function namesUnknownPartition(records: readonly QueuedRecord[], { partitions }: TopicInfo): boolean {
-  for (const { partition } of records) if (partition >= partitions.length) return true
+  for (const { partition } of records) {
+    if (partition >= partitions.length) return true
+  }
   return false
 }
 

@@ -168,8 +168,9 @@ export class Transaction {
   /** Anything added during the commit could become part of the next transaction. */
   #assertOpen(): void {
     this.#assertNotEnding()
-    if (this.#transactions.isCommitUnconfirmed)
+    if (this.#transactions.isCommitUnconfirmed) {
       throw new KafkaError('INVALID_ARGUMENT', 'this transaction may be committed: call `commit` again, or `abort`')
+    }
   }
 
   #assertNotEnding(): void {

@@ -370,8 +370,9 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
 }
 
 function shareTopicName(topic: Subscription): string {
-  if (topic instanceof RegExp)
+  if (topic instanceof RegExp) {
     throw new KafkaError('INVALID_ARGUMENT', 'a share consumer cannot subscribe to a pattern')
+  }
   return typeof topic === 'string' ? topic : topic.name
 }
 

@@ -92,8 +92,9 @@ export class ShareMember {
     this.#hasLeft = true
     this.#wakeup?.abort()
     // Wait for a first heartbeat in flight, which may still add this member. `run` reports its errors.
-    if (this.#epoch === 0 && this.#running !== null)
+    if (this.#epoch === 0 && this.#running !== null) {
       await settledWithin(this.#engine.world.clock, LEAVE_TIMEOUT_MS, this.#running)
+    }
     this.#leaving.abort()
     if (this.#epoch === 0) return
     // Best effort: on failure, the member is removed when its session expires.

@@ -92,8 +92,9 @@ export class ShareSession {
       try {
         const due = this.#locks.due(this.#engine.world.clock.monotonic())
         if (due.size > 0) await this.#renew(due)
-        if (this.#options.hasCapacity() && this.#desired.size > 0) await this.#fetch()
-        else {
+        if (this.#options.hasCapacity() && this.#desired.size > 0) {
+          await this.#fetch()
+        } else {
           await this.#options.awaitCapacity()
           if (this.#pendingAcks.size > 0) await this.#acknowledge(this.#takeAcknowledged())
         }
@@ -274,8 +275,9 @@ export class ShareSession {
       }
       return response
     } finally {
-      for (const [partition, { length }] of acknowledged)
+      for (const [partition, { length }] of acknowledged) {
         if (!confirmed.has(keyOf(partition))) metrics.failedAcknowledgements += length
+      }
     }
   }
 }
@@ -301,8 +303,9 @@ function topicsOf(
   for (const aliases of groupBy([...new Set(partitions)], keyOf).values()) {
     const one = aliases[0]!
     let topic = topics.get(one.topicId)
-    if (topic === undefined)
+    if (topic === undefined) {
       topics.set(one.topicId, (topic = { topicId: one.topicId, partitions: [], unknownTags: null }))
+    }
     topic.partitions.push({
       partitionIndex: one.partition,
       partitionMaxBytes: 0,
@@ -320,10 +323,11 @@ function toAcknowledgementBatches(
   const ranges: Topics[number]['partitions'][number]['acknowledgementBatches'] = []
   for (const { offset, acknowledgeType } of [...acknowledged].sort((a, b) => a.offset - b.offset)) {
     const last = ranges.at(-1)
-    if (last !== undefined && last.lastOffset === offset - 1 && last.acknowledgeTypes[0] === acknowledgeType)
+    if (last !== undefined && last.lastOffset === offset - 1 && last.acknowledgeTypes[0] === acknowledgeType) {
       last.lastOffset = offset
-    else
+    } else {
       ranges.push({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [acknowledgeType], unknownTags: null })
+    }
   }
   return ranges
 }

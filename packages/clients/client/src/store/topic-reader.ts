@@ -162,8 +162,9 @@ export class TopicReader {
       const message = `the topic ${topic} was ${event}. Restart this service to load its new contents`
       throw new KafkaError(code, message, { topic })
     }
-    if (this.#hasState)
+    if (this.#hasState) {
       this.#engine.world.logger.log('warn', 'a state topic is being reloaded', { topic, reason: event })
+    }
     this.rewind()
   }
 
@@ -211,8 +212,9 @@ export class TopicReader {
     const consumer = this.#consumer!
     while (generation === this.#generation) {
       this.checkTopicId()
-      if (this.#failure !== null)
+      if (this.#failure !== null) {
         throw new Error(`the topic ${location.topic} cannot be read: ${this.#failure.message}`)
+      }
       if (this.position(partition) >= offset) return
       const applied = new Promise<true>((resolve) => this.#waiters.push(() => resolve(true)))
       if ((await Promise.race([applied, sleep(this.#engine.world.clock, POLL_INTERVAL_MS)])) === true) continue

@@ -88,8 +88,9 @@ export class TopicStore<T> {
 
   #checkSize(value: Buffer | null): void {
     const { maxEntryBytes = MAX_STORE_BYTES } = this.#options
-    if ((value?.length ?? 0) > maxEntryBytes)
+    if ((value?.length ?? 0) > maxEntryBytes) {
       throw new KafkaError('INVALID_REQUEST', `an entry may have at most ${maxEntryBytes} bytes`)
+    }
   }
 
   #apply({ key, value }: ConsumerRecord): void {

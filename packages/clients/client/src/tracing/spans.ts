@@ -186,8 +186,9 @@ export class Spans {
         records.map((record, at) => (spans[at] ? { ...record, headers: spans[at].inject(record.headers) } : record)),
         encryption,
       )
-      for (const [at, span] of spans.entries())
+      for (const [at, span] of spans.entries()) {
         span?.end({ ...positionAttributes(stored[at]!), ...(hidesKeys ? {} : contentAttributes(records[at]!)) })
+      }
       return stored
     } catch (error) {
       for (const span of spans) span?.fail(error)

@@ -28,8 +28,9 @@ class Comparison {
     spend(STEP)
     if (writer.kind === 'union') return this.#compareWriterUnion(reader, writer, path)
     if (reader.kind === 'union') return this.#compareReaderUnion(reader, writer, path)
-    if (isNamed(reader) && isNamed(writer) && reader.kind === writer.kind)
+    if (isNamed(reader) && isNamed(writer) && reader.kind === writer.kind) {
       return this.#compareNamed(reader, writer, path)
+    }
     if (reader.kind === 'array' && writer.kind === 'array') {
       return this.compare(reader.items, writer.items, `${path}/items`)
     }

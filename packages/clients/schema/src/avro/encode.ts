@@ -86,8 +86,9 @@ function bytesFor(type: Avro, value: unknown, path: string): Uint8Array {
   const stored = exact.withScale(scale, 'down')
   const size = type.kind === 'fixed' ? type.size : undefined
   const bytes = stored.toBytes(size)
-  if (stored.compare(exact) === 0 && stored.precision <= precision && bytes.length === (size ?? bytes.length))
+  if (stored.compare(exact) === 0 && stored.precision <= precision && bytes.length === (size ?? bytes.length)) {
     return bytes
+  }
   const expected = `at most ${precision} digits, ${scale} of them after the point`
   throw new MismatchError(path, `is ${String(exact)}, but the schema expects ${expected}`)
 }
@@ -213,9 +214,11 @@ function isNumber(value: unknown): boolean {
 function findFieldMismatch(type: RecordType, value: object): { problem: string; quotesData: boolean } | null {
   let known = 0
   for (const { name, type: inner, default: fallback } of type.fields) {
-    if (Object.hasOwn(value, name)) known++
-    else if (fallback === undefined && !fits(inner, null))
+    if (Object.hasOwn(value, name)) {
+      known++
+    } else if (fallback === undefined && !fits(inner, null)) {
       return { problem: `has no "${name}", which "${type.name}" needs`, quotesData: false }
+    }
   }
   if (Object.keys(value).length <= known) return null
   const names = new Set(type.fields.map(({ name }) => name))

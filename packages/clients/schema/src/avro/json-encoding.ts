@@ -87,8 +87,9 @@ function convertValue(type: Avro, value: unknown): unknown {
   if (type.kind === 'union') return convertUnion(type, value)
   if ((type.kind === 'bytes' || type.kind === 'fixed') && typeof value === 'string') {
     const bytes = Buffer.from(value, 'latin1')
-    if (bytes.toString('latin1') !== value)
+    if (bytes.toString('latin1') !== value) {
       throw new TypeError('a bytes value may contain only characters from \\u0000 to \\u00ff')
+    }
     return { base64: bytes.toString('base64') }
   }
   if (type.kind === 'array' && Array.isArray(value)) return value.map((item) => convertValue(type.items, item))

@@ -32,12 +32,13 @@ export class AvroParser {
     const checks = new DefaultValidator()
     for (const [field, record, source] of this.#checksDefaults ? this.#defaults : []) {
       const wrong = checks.problem(field.type, field.default)
-      if (wrong !== null)
+      if (wrong !== null) {
         throw blame(
           new SchemaError('INVALID_SCHEMA', `the default of the field "${field.name}" of "${record}" ${wrong}`),
           source,
           'default',
         )
+      }
     }
     return type
   }
@@ -81,8 +82,9 @@ export class AvroParser {
   #parseComplex(json: JsonObject, enclosingNamespace: string | null): Avro {
     const { type } = json
     if (typeof type === 'object' && type !== null) return this.#parseType(type, enclosingNamespace)
-    if (typeof type !== 'string')
+    if (typeof type !== 'string') {
       throw new SchemaError('INVALID_SCHEMA', `a type has no "type": ${JSON.stringify(json).slice(0, 200)}`)
+    }
     const props = customProps(json, type === 'enum' ? ENUM_RESERVED : RESERVED)
     const primitive = PRIMITIVES.find((one) => one === type)
     if (primitive !== undefined) return { kind: primitive, props }
@@ -104,8 +106,9 @@ export class AvroParser {
   }
 
   #childType(json: JsonObject, key: string, enclosingNamespace: string | null): Avro {
-    if (json[key] === undefined)
+    if (json[key] === undefined) {
       throw new SchemaError('INVALID_SCHEMA', `the type "${String(json['type'])}" has no "${key}"`)
+    }
     return atMember(json, key, () => this.#parseType(json[key], enclosingNamespace))
   }
 
@@ -125,8 +128,9 @@ export class AvroParser {
 
   #parseEnum(json: JsonObject, common: Named): Avro {
     const { symbols, default: fallback = null } = json
-    if (!isStringArray(symbols))
+    if (!isStringArray(symbols)) {
       throw new SchemaError('INVALID_SCHEMA', `the symbols of "${common.name}" must be a list of strings`)
+    }
     const seen = new Set<string>()
     for (const symbol of symbols) {
       checkName(symbol)
@@ -141,20 +145,22 @@ export class AvroParser {
 
   #parseRecord(json: JsonObject, common: Named): Avro {
     const { fields } = json
-    if (!Array.isArray(fields))
+    if (!Array.isArray(fields)) {
       throw new SchemaError('INVALID_SCHEMA', `the record "${common.name}" has no list of fields`)
+    }
     const isError = json['type'] === 'error'
     const record: RecordType = this.#define({ ...common, kind: 'record', isError, fields: [] as Field[] })
     const enclosingNamespace = common.name.includes('.') ? common.name.slice(0, common.name.lastIndexOf('.')) : null
     const seen = new Set<string>()
     for (const field of fields as readonly unknown[]) {
       const parsed = atMember(field, null, () => this.#parseField(field, record.name, enclosingNamespace))
-      if (seen.has(parsed.name))
+      if (seen.has(parsed.name)) {
         throw blame(
           new SchemaError('INVALID_SCHEMA', `"${record.name}" has the field "${parsed.name}" twice`),
           field,
           'name',
         )
+      }
       seen.add(parsed.name)
       record.fields.push(parsed)
     }

@@ -17,11 +17,13 @@ export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: bo
     sortsProps ? Object.fromEntries(Object.entries(props).sort(([a], [b]) => (a < b ? -1 : 1))) : props
 
   const json = (one: Avro, enclosingNamespace: string | null): unknown => {
-    if (isNamed(one))
+    if (isNamed(one)) {
       return written.has(one) ? relativeName(one.name, enclosingNamespace) : definition(one, enclosingNamespace)
+    }
     if (one.kind === 'union') return one.branches.map((branch) => json(branch, enclosingNamespace))
-    if (one.kind === 'array')
+    if (one.kind === 'array') {
       return { type: 'array', items: json(one.items, enclosingNamespace), ...propsOf(one.props) }
+    }
     if (one.kind === 'map') return { type: 'map', values: json(one.values, enclosingNamespace), ...propsOf(one.props) }
     return Object.keys(one.props).length === 0 ? one.kind : { type: one.kind, ...propsOf(one.props) }
   }

@@ -26,12 +26,13 @@ function shapeOf(type: Avro): Shape {
       }))
     return { type: 'RECORD', identity: type, members: () => (members ??= all()) }
   }
-  if (type.kind !== 'union')
+  if (type.kind !== 'union') {
     return {
       type: type.kind.toUpperCase() as FieldType,
       logicalType: logicalTypeOf(type),
       tags: tagsIn(type.props[INLINE_TAGS]),
     }
+  }
   const isNullable = type.branches.some(({ kind }) => kind === 'null')
   const shapes = new Map(type.branches.map((branch) => [branch, { ...avroShape(branch), isNullable }]))
   return {

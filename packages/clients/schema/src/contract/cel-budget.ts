@@ -40,8 +40,12 @@ const sizeOf = (value: unknown): number =>
 
 function spendDeeply(value: CelValue): void {
   spend(STEP + CHARACTER_WORK * sizeOf(value))
-  if (isCelMap(value)) for (const key of value.keys()) spend(sizeOf(key))
-  if (isCelList(value) || isCelMap(value)) for (const one of value.values()) spendDeeply(one)
+  if (isCelMap(value)) {
+    for (const key of value.keys()) spend(sizeOf(key))
+  }
+  if (isCelList(value) || isCelMap(value)) {
+    for (const one of value.values()) spendDeeply(one)
+  }
 }
 
 const passThrough = (charge: (value: CelValue, units: bigint) => void) => (value: CelValue, units: bigint) => {

@@ -63,10 +63,12 @@ export function fromCel(value: CelValue): unknown {
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (isCelList(value)) return Array.from(value, fromCel)
-  if (isCelMap(value))
+  if (isCelMap(value)) {
     return Object.fromEntries(Array.from(value, ([key, one]) => [String(fromCel(key)), fromCel(one)]))
-  if (isReflectMessage(value, TimestampSchema))
+  }
+  if (isReflectMessage(value, TimestampSchema)) {
     return originals.get(value.message) ?? timestampDate(value.message as Timestamp)
+  }
   if (typeof value === 'object' && value !== null) throw new TypeError('its result has a type that no field can have')
   return value
 }

@@ -48,8 +48,9 @@ function compileProgram(rule: Rule, text: string): Program {
 
 /** In `guard ; expression`, a false guard skips the rule. */
 function splitGuard({ name, expr }: Rule): [guard: string, body: string] {
-  if (expr.length > MAX_EXPRESSION_LENGTH)
+  if (expr.length > MAX_EXPRESSION_LENGTH) {
     throw new RuleError('INVALID_RULE', name, `has more than ${MAX_EXPRESSION_LENGTH} characters`)
+  }
   let [depth, split] = [0, -1]
   for (const { 0: token, index } of expr.matchAll(STRING_OR_DELIMITER)) {
     if (token === ';' && split === -1) split = index

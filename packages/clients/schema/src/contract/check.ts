@@ -16,20 +16,23 @@ export function allFields(known: KnownSchema): Field[] {
 /** Throws RuleError if the rule cannot encrypt this field. */
 export function checkEncryptable(rule: Rule, field: Field): void {
   const { type, logicalType, fullName } = field
-  if (type === 'RECORD')
+  if (type === 'RECORD') {
     throw new RuleError('INVALID_RULE', rule.name, `cannot encrypt the record in ${fullName}. Tag its fields`)
-  if ((type !== 'STRING' && type !== 'BYTES') || logicalType !== undefined)
+  }
+  if ((type !== 'STRING' && type !== 'BYTES') || logicalType !== undefined) {
     throw new RuleError(
       'INVALID_RULE',
       rule.name,
       `cannot encrypt ${fullName} (${logicalType?.kind ?? type.toLowerCase()}), only strings and bytes`,
     )
-  if (rule.type === 'ENCRYPT_PERSON' && !field.isNullable())
+  }
+  if (rule.type === 'ENCRYPT_PERSON' && !field.isNullable()) {
     throw new RuleError(
       'INVALID_RULE',
       rule.name,
       `needs a field that can be null after an erasure. Allow null for ${fullName}`,
     )
+  }
 }
 
 /** Throws RuleError if a rule for encryption fits no field, or one that it cannot encrypt. */
@@ -38,12 +41,13 @@ export function checkEncryptedFields(known: KnownSchema): void {
   const fields = rules.length === 0 ? [] : allFields(known)
   for (const rule of rules) {
     const own = fields.filter((field) => appliesTo(rule, field) && (rule.tags.length > 0 || field.type !== 'RECORD'))
-    if (own.length === 0)
+    if (own.length === 0) {
       throw new RuleError(
         'INVALID_RULE',
         rule.name,
         `would encrypt nothing, because no field has the tag ${rule.tags.join(' or ')}. Tag a field, or disable the rule`,
       )
+    }
     for (const field of own) checkEncryptable(rule, field)
   }
 }
@@ -67,8 +71,9 @@ export function findRuleBypass(own: KnownSchema, latest: KnownSchema): string | 
   if (missing !== undefined) return `lacks the rule "${missing.name}"`
   for (const rule of demanded.filter(encryptsFields)) {
     const plain = findUncoveredField(rule, latest, own, ownRules)
-    if (plain !== undefined)
+    if (plain !== undefined) {
       return `lacks the tag ${rule.tags.join(' or ')} on ${plain.fullName}, which "${rule.name}" encrypts`
+    }
   }
   return null
 }

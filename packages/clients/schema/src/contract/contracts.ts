@@ -80,8 +80,9 @@ export class Contracts {
   prepare(known: KnownSchema, mode: Mode, context?: RuleContext): Promise<void> | undefined {
     if (known.ruleSet === undefined) return undefined
     const load = (): Promise<void> | undefined => {
-      for (const { rule } of this.#stepsOf(known, mode))
+      for (const { rule } of this.#stepsOf(known, mode)) {
         if (context !== undefined && isEncryption(rule)) encryption().prepareKey(rule, this.#keys!, context)
+      }
       return this.#keys?.loading()
     }
     return whenReady<void>(load) ?? undefined
@@ -102,8 +103,9 @@ export class Contracts {
     if (rules.length === 0) return data
     const { isInternal = false, skipsRules = false, keepsCiphertext = false } = context
     // Only the application itself writes its internal topics, and state stores cannot wait for the registry.
-    if (!skipsRules && (isInternal || this.#isOwnContract(stored, context)))
+    if (!skipsRules && (isInternal || this.#isOwnContract(stored, context))) {
       return this.#execute('READ', stored, context)
+    }
     if (skipsRules || keepsCiphertext) {
       const [encoding] = enabledRules(known.ruleSet, 'encodingRules')
       if (encoding !== undefined) throw encryptedPayload(String(encoding['name']))
@@ -188,8 +190,9 @@ export class Contracts {
           step.rule,
           failureOf(() => value.apply(step, context)),
         )
-        if (step.rule.type === 'ENCRYPT_PAYLOAD' && mode === 'READ' && value.data === given.data)
+        if (step.rule.type === 'ENCRYPT_PAYLOAD' && mode === 'READ' && value.data === given.data) {
           throw encryptedPayload(step.rule.name)
+        }
       }
       return value.data
     } catch (error) {

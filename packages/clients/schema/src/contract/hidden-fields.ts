@@ -36,19 +36,22 @@ function jsonCheck(own: VersionRules, others: readonly VersionRules[]): Check {
     const ruleCoverage = ({ known, rules }: VersionRules): Map<string, string> => {
       const found = new Map<string, string>()
       mapFields({ known }, value, (one, field) => {
-        for (const rule of rules)
-          if (one !== null && appliesTo(rule, field))
+        for (const rule of rules) {
+          if (one !== null && appliesTo(rule, field)) {
             found.set(
               JSON.stringify([field.fullName, rule.type, rule.expr]),
               `it lacks the tag on ${field.fullName} that the rule "${rule.name}" needs. Write with the latest version`,
             )
+          }
+        }
         return one
       })
       return found
     }
     const covered = ruleCoverage(own)
-    for (const [use, problem] of others.flatMap((one) => [...ruleCoverage(one)]))
+    for (const [use, problem] of others.flatMap((one) => [...ruleCoverage(one)])) {
       if (!covered.has(use)) throw new SchemaError('RULE_FAILED', problem)
+    }
   }
 }
 
@@ -67,11 +70,12 @@ function protobufCheck({ known, rules }: VersionRules): Check {
   const embeddedCache = new Map<ProtoMessage, boolean>()
   return ({ message, data }) => {
     if (!embeddedCache.has(message!)) embeddedCache.set(message!, isEmbedded(message!))
-    if (embeddedCache.get(message!) === true)
+    if (embeddedCache.get(message!) === true) {
       throw new SchemaError(
         'RULE_FAILED',
         `its message ${message!.name} is embedded in another message, so the rules would not apply`,
       )
+    }
     decodeProto(parsed, message!, data, undefined, ({ name }, number) => {
       throw new SchemaError(
         'RULE_FAILED',

@@ -87,7 +87,9 @@ function expandSchemas(
       ...chooseBranches(listOf(oneOf)),
       ...conditional,
     ]
-    for (const one of inner) if (isObject(one)) all.add(one)
+    for (const one of inner) {
+      if (isObject(one)) all.add(one)
+    }
   }
   return [...all]
 }

@@ -67,7 +67,9 @@ function meterNodes(expression: jsonata.Expression, budget: JsonataBudget): () =
   // A path only navigates through the results of its steps, so `$$.rate` does not pay for the whole record.
   const pathSteps = new WeakSet<AstNode>()
   hook('entry', ({ type, steps = [] }, input) => {
-    for (const step of steps) if (step.type === 'name' || step.type === 'variable') pathSteps.add(step)
+    for (const step of steps) {
+      if (step.type === 'name' || step.type === 'variable') pathSteps.add(step)
+    }
     if (type === 'descendant' || type === 'wildcard') budget.spend(budget.sizeOf(input))
     else if (type === 'name') budget.spend(budget.sizeOf(input, false))
   })

@@ -39,8 +39,9 @@ export async function migrationOf(
       for (const { rule, run } of steps) {
         const apply = async (): Promise<null> => {
           const result = await run(value)
-          if (rule.kind === 'CONDITION' && result !== true)
+          if (rule.kind === 'CONDITION' && result !== true) {
             throw new RuleError('RULE_FAILED', rule.name, `is broken: ${rule.expr}`)
+          }
           if (result === undefined) throw new SchemaError('RULE_FAILED', 'it has no result')
           if (rule.kind === 'TRANSFORM') value = result
           return null

@@ -23,8 +23,9 @@ export function whenReady<T>(work: () => T | Promise<T>, attempts = 1): T | Prom
   } catch (error) {
     if (!(error instanceof Pending)) throw error
     const again = (): T | Promise<T> => {
-      if (attempts >= MAX_ATTEMPTS)
+      if (attempts >= MAX_ATTEMPTS) {
         throw new SchemaError('TOO_COMPLEX', `the record needs more than ${MAX_ATTEMPTS} keys`)
+      }
       return whenReady(work, attempts + 1)
     }
     return error.ready.then(again)

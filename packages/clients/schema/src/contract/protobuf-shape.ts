@@ -20,8 +20,11 @@ export function protobufShape(parsed: ParsedProto, message: ProtoMessage): Shape
     ? []
     : messageType.map((one) => ({ one, name: own === '' ? one.name : `${own}.${one.name}` }))
   for (const { one, name } of all) {
-    if (one === message) cache.set(message, messageShape(parsed, name))
-    else for (const nested of one.nestedType) all.push({ one: nested, name: `${name}.${nested.name}` })
+    if (one === message) {
+      cache.set(message, messageShape(parsed, name))
+    } else {
+      for (const nested of one.nestedType) all.push({ one: nested, name: `${name}.${nested.name}` })
+    }
   }
   return cache.get(message)!
 }

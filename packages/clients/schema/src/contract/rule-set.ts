@@ -106,20 +106,22 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
   checkSize(rules)
   const { enableAt } = ruleSet ?? {}
   for (const [at, rule] of rules.entries()) {
-    if (!['ALL', 'CLIENT'].includes(enableAt ?? 'ALL'))
+    if (!['ALL', 'CLIENT'].includes(enableAt ?? 'ALL')) {
       throw new RuleError(
         'INVALID_RULE',
         rule.name,
         `has enableAt ${enableAt}, but in Ottla only clients execute rules`,
       )
+    }
     // Confluent's clients skip one of the two, and do not agree which.
     const duplicate = rules.slice(0, at).find((other) => areDuplicates(rule, other))
-    if (duplicate !== undefined)
+    if (duplicate !== undefined) {
       throw new RuleError(
         'INVALID_RULE',
         rule.name,
         `has the type and the tags of "${duplicate.name}". Remove one of them`,
       )
+    }
   }
   return mode === 'READ' || mode === 'DOWNGRADE' ? rules.toReversed() : rules
 }
@@ -129,12 +131,13 @@ function checkSize(rules: readonly Rule[]): void {
   for (const [at, { name, type, expr, tags }] of rules.entries()) {
     const maxLength = type === 'JSONATA' ? MAX_JSONATA_LENGTH : MAX_CEL_LENGTH
     length += expr.length + tags.join().length
-    if (at >= MAX_RULES || length > maxLength)
+    if (at >= MAX_RULES || length > maxLength) {
       throw new RuleError(
         'INVALID_RULE',
         name,
         `exceeds the limit of ${MAX_RULES} rules with ${maxLength} characters in total`,
       )
+    }
   }
 }
 
@@ -152,22 +155,27 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
   if (issues !== undefined) refuse(`is not valid at "${v.getDotPath(issues[0])}": ${issues[0].message}`)
   const { name, kind, type, tags, params, expr, ...stored } = output as v.InferOutput<typeof StoredRuleSchema>
   const modes = MODES[stored.mode]!
-  if (modes[0]!.endsWith('GRADE') !== (group === 'migrationRules'))
+  if (modes[0]!.endsWith('GRADE') !== (group === 'migrationRules')) {
     refuse(`has the mode ${stored.mode}, which is not for ${group}`)
+  }
   if (!modes.includes(mode)) return null
-  if (!RULE_TYPES_BY_GROUP[group].includes(type))
+  if (!RULE_TYPES_BY_GROUP[group].includes(type)) {
     refuse(
       `has the type ${type}, which Ottla does not execute. The types for ${group} are ${RULE_TYPES_BY_GROUP[group].join(', ')}`,
     )
-  if (isEncryption({ type }) ? kind !== 'TRANSFORM' : expr.trim() === '')
+  }
+  if (isEncryption({ type }) ? kind !== 'TRANSFORM' : expr.trim() === '') {
     refuse(isEncryption({ type }) ? 'must have the kind TRANSFORM' : 'needs an `expr`')
+  }
   const action = (text: string, fallback: Action): Action => {
     const parts = text.split(',').map((one) => one.trim())
     const chosen = (parts.length === 1 ? parts[0] : parts[modes.indexOf(mode)]) || fallback
-    if (parts.length > modes.length || !ACTIONS.includes(chosen))
+    if (parts.length > modes.length || !ACTIONS.includes(chosen)) {
       refuse(`has the action "${text}". The actions are ${ACTIONS.join(', ')}, one for each mode`)
-    if (chosen === 'DLQ' && params['dlq.topic'] === undefined)
+    }
+    if (chosen === 'DLQ' && params['dlq.topic'] === undefined) {
       refuse('has the action DLQ, so it needs the param `dlq.topic`')
+    }
     return chosen as Action
   }
   const onSuccess = action(stored.onSuccess, 'NONE')
@@ -180,11 +188,12 @@ export function allRules(ruleSet: RuleSet): Rule[] {
   for (const [name, rules] of Object.entries(ruleSet)) {
     const isList =
       rules === null || (Array.isArray(rules) && rules.every((one) => typeof one === 'object' && one !== null))
-    if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name)))
+    if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name))) {
       throw new SchemaError(
         'INVALID_RULE',
         `"${name}" is not a list of rules. A rule set has the lists ${GROUPS.join(', ')}`,
       )
+    }
   }
   return (['WRITE', 'READ', 'UPGRADE', 'DOWNGRADE'] as const).flatMap((mode) => rulesFor(ruleSet, mode))
 }

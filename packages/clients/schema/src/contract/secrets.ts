@@ -38,8 +38,9 @@ export function encryptedFields(known: KnownSchema): EncryptedFields {
   const result = { isPayload, encrypted: [] as string[], plain: [] as string[], scalar: [] as string[] }
   const textual = new Set<string>()
   for (const field of isPayload ? [] : allFields(known)) {
-    if (field.type !== 'RECORD')
+    if (field.type !== 'RECORD') {
       result[rules.some((rule) => appliesTo(rule, field)) ? 'encrypted' : 'plain'].push(field.name)
+    }
     if (!SCALAR_TYPES.has(field.type) && field.logicalType?.kind !== 'decimal') textual.add(field.name)
   }
   result.scalar = result.plain.filter((name) => !textual.has(name))

@@ -61,8 +61,9 @@ function findMissingCondition(
   required: readonly Rule[],
 ): string | null {
   for (const rule of required) {
-    if (!checked.some(({ type, expr }) => type === rule.type && expr === rule.expr))
+    if (!checked.some(({ type, expr }) => type === rule.type && expr === rule.expr)) {
       return `lacks the rule "${rule.name}"`
+    }
     const field = rule.type === 'CEL_FIELD' ? findUncoveredField(rule, newer, own, checked) : undefined
     if (field !== undefined) return `lacks the tag on ${field.fullName} that the rule "${rule.name}" needs`
   }

@@ -34,8 +34,9 @@ export function compileEncryption(
     if (isWriter) checkUsage(rule, settings, context)
     else if (context.keepsCiphertext === true) return payload
     const encryption = { settings, keys, subject: subjectOf(context) }
-    if (rule.type === 'ENCRYPT_PAYLOAD')
+    if (rule.type === 'ENCRYPT_PAYLOAD') {
       return isWriter ? seal(payload as Buffer, encryption, null) : unseal(payload as Buffer, encryption, 'the value')
+    }
     return mapFields(schemaRoot, payload, (value, field) => {
       if (value === null || !appliesTo(rule, field)) return value
       const isText = typeof value === 'string'
@@ -69,32 +70,36 @@ function checkUsage(
   { algorithm, expiryDays, personField }: Settings,
   { part, isInternal }: RuleContext,
 ): void {
-  if (part === 'key' && (algorithm !== 'AES256_SIV' || expiryDays > 0))
+  if (part === 'key' && (algorithm !== 'AES256_SIV' || expiryDays > 0)) {
     throw new RuleError(
       'INVALID_RULE',
       name,
       'would encrypt equal record keys differently. For keys, use ENCRYPT with AES256_SIV and no expiry',
     )
-  if (isInternal === true && personField !== undefined)
+  }
+  if (isInternal === true && personField !== undefined) {
     throw new RuleError(
       'INVALID_RULE',
       name,
       'needs the registry for each person, but Streams state stores cannot wait. Use ENCRYPT for this subject',
     )
+  }
 }
 
 /** Finds the person id in the field's own record or the nearest enclosing one. */
 function findPersonId({ parent, fullName, name: own }: VisitedField, name: string): string {
-  if (own === name)
+  if (own === name) {
     throw new SchemaError(
       'ENCRYPTION_FAILED',
       `the field ${name} identifies the person, so it must not be tagged for encryption`,
     )
+  }
   for (let record: VisitedRecord | null = parent; record !== null; record = record.outer) {
     if (!Object.hasOwn(record.value as object, name)) continue
     const id = (record.value as Readonly<Record<string, unknown>>)[name]
-    if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id))
+    if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id)) {
       return personOf(String(id as string))
+    }
     break
   }
   throw new SchemaError(
@@ -135,15 +140,17 @@ function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, l
     if (found === null) return null
     const plain = decrypt(found.key, bytes.subarray(KEY_ID_END))
     // Any producer can cause this with false material, so it stays the fault of one record.
-    if (plain === null && found.isOpaque === true)
+    if (plain === null && found.isOpaque === true) {
       throw new SchemaError(
         'ENCRYPTION_FAILED',
         `the person key of ${location} was not wrapped with the data key of ${subject}. If that data key was replaced, recover the original from a backup, or give up the old fields with: ottla erase ID --keys-only`,
       )
+    }
     return plain ?? throwInvalidCiphertext()
   }
-  if (settings.expiryDays === 0)
+  if (settings.expiryDays === 0) {
     return decrypt(keys.forReading(settings, subject, 1).key, bytes) ?? throwInvalidCiphertext()
+  }
   if (bytes.length < VERSION_END || bytes[0] !== MAGIC_DEK_VERSION || bytes.readInt32BE(1) < 1) throwInvalidCiphertext()
   return (
     decrypt(keys.forReading(settings, subject, bytes.readInt32BE(1)).key, bytes.subarray(VERSION_END)) ??

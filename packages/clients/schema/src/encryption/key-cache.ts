@@ -59,9 +59,9 @@ export class KeyCache<T> {
       this.#entries.set(name, { value, end: this.#clock.monotonic() + ttlMs(value) })
     } catch (error) {
       if (error instanceof MissingKeyError) this.#missing.add(name)
-      if (error instanceof SchemaError && !error.retriable)
+      if (error instanceof SchemaError && !error.retriable) {
         this.#entries.set(name, { error, end: this.#clock.monotonic() + FAILURE_TTL_MS })
-      else {
+      } else {
         this.#entries.delete(name)
         throw error
       }

@@ -154,8 +154,9 @@ export class Keys {
     const path = `${personsPath(settings, subject)}/keys/${id.toString('hex')}`
     const load = async (): Promise<PersonKey | null> => {
       const stored = await this.#client.call<StoredPersonKey>('GET', path)
-      if (stored.keyId !== undefined)
+      if (stored.keyId !== undefined) {
         return unwrapPersonKey(stored, await whenReady(() => this.forReading(settings, subject, 1)))
+      }
       await this.#confirmMiss(settings)
       return null
     }
@@ -171,8 +172,9 @@ export class Keys {
     const { kekName, algorithm, expiryDays } = settings
     const kms = await this.#kms(settings, true)
     const latest = await this.#fetchDek(settings, subject, expiryDays === 0 ? 1 : -1, false)
-    if (latest !== null && (expiryDays === 0 || this.#clock.now() - latest.ts <= expiryDays * DAY_MS))
+    if (latest !== null && (expiryDays === 0 || this.#clock.now() - latest.ts <= expiryDays * DAY_MS)) {
       return await this.#unwrapDek(latest, kms, settings, subject)
+    }
     const version = (latest?.version ?? 0) + 1
     const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm, subject))).toString('base64')
     const body = { subject, version, algorithm, encryptedKeyMaterial }
@@ -188,11 +190,12 @@ export class Keys {
       return latest
     })
     const stored = created ?? (await this.#fetchDek(settings, subject, version, false))
-    if (stored === null)
+    if (stored === null) {
       throw new SchemaError(
         'ENCRYPTION_FAILED',
         `version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`,
       )
+    }
     return await this.#unwrapDek(stored, kms, settings, subject)
   }
 
@@ -242,11 +245,12 @@ export async function resolveKek(
     const advice = createIfMissing ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''
     throw new SchemaError('ENCRYPTION_FAILED', `the registry has no KEK ${name}${advice}`)
   }
-  if (kek.kmsType !== (kmsType ?? kek.kmsType) || kek.kmsKeyId !== (kmsKeyId ?? kek.kmsKeyId))
+  if (kek.kmsType !== (kmsType ?? kek.kmsType) || kek.kmsKeyId !== (kmsKeyId ?? kek.kmsKeyId)) {
     throw new SchemaError(
       'ENCRYPTION_FAILED',
       `the KEK ${name} is ${kek.kmsKeyId} in ${kek.kmsType}, but the rule names another key. Give it another encrypt.kek.name`,
     )
+  }
   return kek
 }
 

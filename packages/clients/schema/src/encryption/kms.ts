@@ -25,8 +25,9 @@ export function createKms(type: string, keyId: string, env: Environment): Kms {
 
 function requireEnv(env: Environment, name: string): string {
   const value = env[name]
-  if (value === undefined || value === '')
+  if (value === undefined || value === '') {
     throw new SchemaError('ENCRYPTION_FAILED', `the key needs the environment variable ${name}`)
+  }
   return value
 }
 
@@ -37,8 +38,9 @@ function localKms(env: Environment): Kms {
     wrap: async (plain) => encrypt(key, plain),
     async unwrap(wrapped) {
       const plain = decrypt(key, wrapped)
-      if (plain === null)
+      if (plain === null) {
         throw new SchemaError('ENCRYPTION_FAILED', 'the data key was encrypted with a different LOCAL_SECRET')
+      }
       return plain
     },
   }
@@ -47,15 +49,17 @@ function localKms(env: Environment): Kms {
 /** The transit engine of Vault or OpenBao. The id is the URL of a key: `https://vault:8200/transit/keys/NAME`. */
 function vaultKms(keyId: string, env: Environment): Kms {
   const [, origin = '', mount, name] = /^(https?:\/\/[^/]+)\/((?:[\w-]+\/)+)keys\/(\w[\w.-]*)$/.exec(keyId) ?? []
-  if (!URL.canParse(origin))
+  if (!URL.canParse(origin)) {
     throw new SchemaError('ENCRYPTION_FAILED', 'a Vault key id must look like https://HOST:8200/transit/keys/NAME')
+  }
   const address = requireEnv(env, 'VAULT_ADDR')
   const trustedOrigin = URL.canParse(address) ? new URL(address).origin : address
-  if (new URL(origin).origin !== trustedOrigin)
+  if (new URL(origin).origin !== trustedOrigin) {
     throw new SchemaError(
       'ENCRYPTION_FAILED',
       `the key is in the Vault at ${new URL(origin).origin}, but the token is only sent to VAULT_ADDR, which is ${trustedOrigin}`,
     )
+  }
   const { VAULT_NAMESPACE: namespace } = env
   const headers = {
     'x-vault-token': requireEnv(env, 'VAULT_TOKEN'),
@@ -77,8 +81,9 @@ const KEY_ARN = /^arn:(aws|aws-us-gov|aws-cn):kms:([a-z]{2}(?:-[a-z]+){1,2}-\d):
 
 function awsKms(arn: string, env: Environment): Kms {
   const [, partition, region] = KEY_ARN.exec(arn) ?? []
-  if (region === undefined)
+  if (region === undefined) {
     throw new SchemaError('ENCRYPTION_FAILED', 'an AWS KMS key id must look like arn:aws:kms:REGION:ACCOUNT:key/ID')
+  }
   const url =
     env['AWS_ENDPOINT_URL_KMS'] ||
     env['AWS_ENDPOINT_URL'] ||

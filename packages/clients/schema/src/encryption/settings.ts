@@ -37,8 +37,9 @@ export function parseSettings({ name, type, params }: Rule): Settings {
     'encrypt.kms.type': kmsType,
   } = params
   if (!/^\d{1,6}$/.test(days)) refuse('needs a whole number of days in encrypt.dek.expiry.days')
-  if (kmsType !== undefined && !KMS_TYPES.some((one) => one === kmsType))
+  if (kmsType !== undefined && !KMS_TYPES.some((one) => one === kmsType)) {
     refuse(`has the KMS ${kmsType}. Ottla has ${KMS_TYPES.join(', ')}`)
+  }
   return {
     kekName: requireParam('encrypt.kek.name'),
     kmsType,

@@ -87,8 +87,9 @@ class Comparison {
     }
     if (reader.kind === 'object') return objectProblems(reader, writer, path, this.compare)
     if (reader.kind === 'array') return arrayProblems(reader, writer, path, this.compare)
-    if (reader.kind === 'string')
+    if (reader.kind === 'string') {
       return [...minMaxProblems(reader, writer, path, 'Length'), ...requireUnchanged(reader, writer, path, 'pattern')]
+    }
     if (reader.kind === 'number' || reader.kind === 'integer') return numberProblems(reader, writer, path)
     return []
   }

@@ -109,8 +109,9 @@ export class JsonDocument {
       if (typeof $id === 'string' && /[^#]/.test($id)) this.#schemasByLiteralId.set($id.replace(/#$/, ''), json)
       if (typeof $anchor === 'string') this.#schemasByLiteralId.set(`#${$anchor}`, json)
     }
-    if (Array.isArray(json) || isObject(json))
+    if (Array.isArray(json) || isObject(json)) {
       for (const one of Object.values(json)) this.#indexLiteralIds(one, depth + 1)
+    }
   }
 
   #outermost(resource: Resource): Resource {
@@ -153,8 +154,9 @@ export class JsonDocument {
       spend(resource.uri.length)
       this.#index.resources.set(resource.uri, resource)
     }
-    for (const name of [anchor, $anchor, $dynamicAnchor])
+    for (const name of [anchor, $anchor, $dynamicAnchor]) {
       if (typeof name === 'string') resource.anchors.set(name, schema)
+    }
     const info = { resource, ...conditionsOf(schema, resource.draft) }
     this.#index.schemaInfos.set(schema, info)
     const defined = [$defs, definitions].filter(isObject).flatMap((all) => Object.values(all).filter(isObject))

@@ -18,8 +18,9 @@ export function limitProblems(reader: TypedView, writer: TypedView, path: string
   const [readerValue, writerValue] = [reader, writer].map(({ keywords }) => keywords[keyword])
   const [readerLimit, writerLimit] = [numberOf(readerValue), numberOf(writerValue)]
   // In older drafts, `exclusiveMaximum` is true or false.
-  if (readerLimit === null)
+  if (readerLimit === null) {
     return readerValue === true && writerValue !== true ? [keywordProblem(path, keyword, 'ADDED', 'true')] : []
+  }
   if (writerLimit === null) return [keywordProblem(path, keyword, 'ADDED', String(readerLimit))]
   const isUpper = keyword.toLowerCase().includes('max')
   const isNarrower = isUpper ? readerLimit < writerLimit : readerLimit > writerLimit
@@ -30,8 +31,13 @@ export function limitProblems(reader: TypedView, writer: TypedView, path: string
 export function requireUnchanged(reader: TypedView, writer: TypedView, path: string, keyword: string): Problem[] {
   const readerValue = reader.keywords[keyword]
   const writerValue = writer.keywords[keyword]
-  if (readerValue === undefined || readerValue === false || sortedJson(readerValue) === sortedJson(writerValue ?? null))
+  if (
+    readerValue === undefined ||
+    readerValue === false ||
+    sortedJson(readerValue) === sortedJson(writerValue ?? null)
+  ) {
     return []
+  }
   return [keywordProblem(path, keyword, writerValue === undefined ? 'ADDED' : 'CHANGED', sortedJson(readerValue))]
 }
 

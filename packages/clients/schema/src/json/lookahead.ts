@@ -40,11 +40,13 @@ function parseAlternatives(tokens: string[], depth: number): Matcher {
   const choices: Matcher[][] = [[]]
   let token = tokens.pop()
   for (; token !== undefined && token !== ')'; token = tokens.pop()) {
-    if (token === '|') choices.push([])
-    else
+    if (token === '|') {
+      choices.push([])
+    } else {
       choices
         .at(-1)!
         .push(parseQuantifier(tokens, token[0] === '(' ? parseGroup(token, tokens, depth) : parseAtom(token)))
+    }
   }
   if ((token === ')') !== depth > 0) throw new SchemaError('INVALID_SCHEMA', 'its parentheses do not match')
   return (characters, from) => {
@@ -52,7 +54,9 @@ function parseAlternatives(tokens: string[], depth: number): Matcher {
     for (const parts of choices) {
       spend(STEP * (1 + from.size))
       let at = from
-      for (const matcher of parts) if (at.size > 0) at = matcher(characters, at)
+      for (const matcher of parts) {
+        if (at.size > 0) at = matcher(characters, at)
+      }
       for (const end of at) ends.add(end)
     }
     return ends
@@ -72,8 +76,9 @@ function parseAtom(token: string): Matcher {
     const isWord = (character = ''): boolean => /\w/.test(character)
     return advanceIf(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
   }
-  if (/^\\[1-9k]/.test(token) || QUANTIFIER.test(token))
+  if (/^\\[1-9k]/.test(token) || QUANTIFIER.test(token)) {
     throw new SchemaError('INVALID_SCHEMA', `${token} is not supported at this position`)
+  }
   // The expression stands for one character, so it cannot backtrack.
   const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
   if (needsUnicode) spend(200 * STEP * token.length)
@@ -85,7 +90,9 @@ function advanceIf(distance: number, fits: (characters: readonly string[], at: n
   return (characters, from) => {
     spend(STEP * (1 + from.size))
     const ends = new Set<number>()
-    for (const at of from) if (fits(characters, at)) ends.add(at + distance)
+    for (const at of from) {
+      if (fits(characters, at)) ends.add(at + distance)
+    }
     return ends
   }
 }

@@ -14,8 +14,9 @@ export function objectProblems(reader: TypedView, writer: TypedView, path: strin
   return [
     ...[...names].flatMap((name): readonly Problem[] => {
       const at = `${path}/properties/${name}`
-      if (inReader[name] === undefined)
+      if (inReader[name] === undefined) {
         return removedPropertyProblems(name, writer.inner(inWriter[name]), reader, at, compare)
+      }
       if (inWriter[name] === undefined) return addedPropertyProblems(name, reader, writer, at, compare)
       return compare(reader.inner(inReader[name]), writer.inner(inWriter[name]), at)
     }),
@@ -88,8 +89,9 @@ function restProblems(reader: TypedView, writer: TypedView, path: string, compar
   if (inReader === 'closed') {
     return [problem('ADDITIONAL_PROPERTIES_REMOVED', at, 'the reader allows no other properties any more')]
   }
-  if (inWriter === 'open')
+  if (inWriter === 'open') {
     return [problem('ADDITIONAL_PROPERTIES_NARROWED', at, 'the reader restricts other properties')]
+  }
   return compare(inReader, inWriter, at)
 }
 

@@ -142,8 +142,9 @@ class Validator {
     if (oneOf !== undefined) {
       const failure = listOf(oneOf).map((part) => this.apply(part, value, path, evaluated))
       const fitting = failure.filter((one) => one === null).length
-      if (fitting !== 1)
+      if (fitting !== 1) {
         return (fitting === 0 && failure[0]) || messageAt(path, `fits ${fitting} schemas of oneOf, not one`)
+      }
     }
     const isForbidden = not !== undefined && this.apply(not, value, path, null) === null
     return isForbidden ? messageAt(path, 'matches the schema in "not"') : null

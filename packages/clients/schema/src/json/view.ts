@@ -108,8 +108,9 @@ export class Views {
   of(document: JsonDocument, schema: unknown, references = 0): View {
     if (schema === true) return ANYTHING
     if (schema === false) return NOTHING
-    if (!isObject(schema))
+    if (!isObject(schema)) {
       throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(schema)} is not a schema: it must be an object`)
+    }
     const known = this.#cache.get(schema)
     if (known !== undefined) return known
     // A schema that refers only to itself forbids nothing.
@@ -149,16 +150,19 @@ export class Views {
     for (const kind of ['allOf', 'anyOf', 'oneOf'] as const) {
       const parts = schema[kind]
       if (parts === undefined) continue
-      if (!Array.isArray(parts) || parts.length === 0)
+      if (!Array.isArray(parts) || parts.length === 0) {
         throw blame(new SchemaError('INVALID_SCHEMA', `"${kind}" must be a list with schemas`), schema, kind)
+      }
       if (parts.length === 1) views.push(this.of(document, parts[0], references + 1))
       else add({ kind, parts: parts.map(part) }, kind)
     }
     if (Array.isArray(schema['enum'])) add({ kind: 'enum', values: schema['enum'] }, 'enum')
     if (schema['const'] !== undefined) add({ kind: 'enum', values: [schema['const']] }, 'const')
-    if (schema['not'] === true || (isObject(schema['not']) && Object.keys(schema['not']).length === 0))
+    if (schema['not'] === true || (isObject(schema['not']) && Object.keys(schema['not']).length === 0)) {
       views.push(NOTHING)
-    else if (schema['not'] !== undefined) add({ kind: 'not', part: part(schema['not']) }, 'not')
+    } else if (schema['not'] !== undefined) {
+      add({ kind: 'not', part: part(schema['not']) }, 'not')
+    }
     if (schema['if'] !== undefined) {
       const [yes, no] = [schema['then'], schema['else']].map((one) => (one === undefined ? null : part(one)))
       const text = sortedJson([schema['if'], schema['then'] ?? null, schema['else'] ?? null])
@@ -178,12 +182,13 @@ export class Views {
       name === 'type' || (implied.includes(name) && !name.startsWith('unevaluated'))
     const views = [...new Set<unknown>(names)].map((name): View => {
       const kind = TYPES.find((one) => one === name)
-      if (kind === undefined)
+      if (kind === undefined) {
         throw blame(
           new SchemaError('INVALID_SCHEMA', `${JSON.stringify(name)} is not one of the types ${TYPES.join(', ')}`),
           schema,
           'type',
         )
+      }
       const own = document.deriveSchema(schema, isOwn, type === undefined ? {} : { type: kind })
       return attachSchema({ kind, keywords: schema, inner }, document, own)
     })

@@ -98,10 +98,11 @@ export class Masks {
         const isOptional = source.schema === null && !this.#hasResponded && !entry.isUnresponsive
         // Unlike a failed request, an unusable version does not go away, so the last result would miss all later tags.
         const isUnusable = !(error instanceof SchemaError) || error.code !== 'REGISTRY_FAILED'
-        if (entry.mask === null || entry.mask === EMPTY_MASK || isUnusable)
+        if (entry.mask === null || entry.mask === EMPTY_MASK || isUnusable) {
           entry.mask = isOptional
             ? EMPTY_MASK
             : new Mask([], [], (error as Error).message, readFailureCause(error) === 'outage')
+        }
       }
       entry.until = entry.isUnresponsive ? 0 : this.#now() + CACHE_TTL_MS
       entry.refreshing = null
@@ -113,17 +114,22 @@ export class Masks {
   async #versionsFor({ topics, part, schema }: MaskSource): Promise<Record<'own' | 'referred', KnownSchema[]>> {
     const names = new Set(topics.map((topic) => `${topic}-${part}`))
     const own = schema === null ? [] : [await this.#client.schema(schema)]
-    if (schema !== null) for (const subject of await this.#subjectsOf(schema)) names.add(subject)
+    if (schema !== null) {
+      for (const subject of await this.#subjectsOf(schema)) names.add(subject)
+    }
     const ownCount = names.size
     const referred: KnownSchema[] = []
     const follow = (versions: readonly KnownSchema[]): void => {
-      for (const { references = [] } of versions) for (const { subject } of references) names.add(subject)
+      for (const { references = [] } of versions) {
+        for (const { subject } of references) names.add(subject)
+      }
     }
     follow(own)
     let at = 0
     for (const subject of names) {
-      if (at === MAX_SUBJECTS)
+      if (at === MAX_SUBJECTS) {
         throw new SchemaError('TOO_COMPLEX', `more than ${MAX_SUBJECTS} subjects have the schema`)
+      }
       const versions = await this.#versionsOf(subject)
       ;(at++ < ownCount ? own : referred).push(...versions)
       follow(versions)
@@ -151,8 +157,9 @@ export class Masks {
     const numbers = await this.#list<number>(path)
     this.#hasResponded = true
     if (numbers.length === 0) return []
-    if (numbers.length > MAX_VERSIONS)
+    if (numbers.length > MAX_VERSIONS) {
       throw new SchemaError('TOO_COMPLEX', `${subject} has more than ${MAX_VERSIONS} versions`)
+    }
     const idOf = async (version: number): Promise<number> =>
       (await this.#client.call<StoredVersion>('GET', `${path}/${version}`)).id
     // After a permanent deletion, the same numbers can have other schemas.
@@ -171,8 +178,9 @@ export class Masks {
       if (error instanceof SchemaError && (error.status === 404 || error.status === ignoredStatus)) return []
       throw error
     })
-    if (!Array.isArray(list))
+    if (!Array.isArray(list)) {
       throw new SchemaError('REGISTRY_FAILED', `the schema registry has not responded to ${path} with a list`)
+    }
     return list
   }
 }

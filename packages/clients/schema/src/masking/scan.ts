@@ -50,13 +50,14 @@ export class Scan {
   /** `writer` is null for JSON without a schema. Throws if the value is too complex. */
   add(value: unknown, writer: SchemaRoot | null): void {
     withBudget('the scan', () => {
-      if (writer === null || writer.known.schemaType === 'JSON')
+      if (writer === null || writer.known.schemaType === 'JSON') {
         this.#addJson(value, '$', '', this.#declaredFields(writer))
-      else
+      } else {
         mapFields(writer, value, (one, { fullName, name }) => {
           this.#count(one, fullName, name)
           return one
         })
+      }
     })
   }
 
@@ -79,13 +80,16 @@ export class Scan {
 
   #addJson(value: unknown, path: string, name: string, declared: ReadonlySet<string>): void {
     spend(STEP)
-    if (Array.isArray(value)) for (const one of value) this.#addJson(one, path, name, declared)
-    else if (!isRecord(value)) this.#count(value, path, name)
-    else
+    if (Array.isArray(value)) {
+      for (const one of value) this.#addJson(one, path, name, declared)
+    } else if (!isRecord(value)) {
+      this.#count(value, path, name)
+    } else {
       for (const [key, one] of Object.entries(value)) {
         const isName = declared.has(`${path}.${key}`) || (!declared.has(`${path}.*`) && PLAIN_NAME.test(key))
         this.#addJson(one, `${path}.${isName ? key : '*'}`, isName ? key : name, declared)
       }
+    }
   }
 
   #count(value: unknown, field: string, name: string): void {

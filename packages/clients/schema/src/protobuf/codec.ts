@@ -55,11 +55,12 @@ function writeMessage(
   const unknown = Object.keys(fields).find((name) => !message.field.some((field) => field.name === name))
   if (unknown !== undefined) throw new TypeError(`the message ${message.name} has no field "${unknown}"`)
   const setOneofs = new Map<string, string>()
-  if (!sortedFields.has(message))
+  if (!sortedFields.has(message)) {
     sortedFields.set(
       message,
       message.field.toSorted((a, b) => a.number - b.number),
     )
+  }
   for (const field of sortedFields.get(message)!) {
     const given = Object.hasOwn(fields, field.name) ? fields[field.name] : undefined
     const at = path === '' ? field.name : `${path}.${field.name}`
@@ -80,10 +81,13 @@ function writeMessage(
         writeField(parsed, field, entry, { key: keyOf(entry, key), value: one }, writer, at)
       }
     } else if (field.label === LABEL.repeated) {
-      if (!Array.isArray(given))
+      if (!Array.isArray(given)) {
         throw new MismatchError(at, `is ${describeValue(given)}, but the schema expects a list`)
+      }
       writeList(parsed, field, given as readonly unknown[], writer, at)
-    } else if (!isImplicit(parsed, message, field, given)) writeField(parsed, field, null, given, writer, at)
+    } else if (!isImplicit(parsed, message, field, given)) {
+      writeField(parsed, field, null, given, writer, at)
+    }
   }
 }
 
@@ -105,8 +109,9 @@ function writeList(
 ): void {
   const isPacked =
     wireTypeOf(field) !== LENGTH_DELIMITED && (field.options?.['packed'] ?? parsed.file.syntax === 'proto3') === true
-  if (!isPacked) for (const one of list) writeField(parsed, field, null, one, writer, path)
-  else if (list.length > 0) {
+  if (!isPacked) {
+    for (const one of list) writeField(parsed, field, null, one, writer, path)
+  } else if (list.length > 0) {
     writer.uint32(field.number * 8 + LENGTH_DELIMITED).fork()
     for (const one of list) writeValue(parsed, field, null, one, writer, path)
     writer.ldelim()
@@ -152,8 +157,9 @@ function writeValue(
     const isFloat = type === 'float' || type === 'double'
     const plain = isFloat ? floatOf(value, type) : type === 'bytes' ? bytesOf(value) : value
     const expected = plain === null ? type : problemOf(type, plain)
-    if (expected !== null)
+    if (expected !== null) {
       throw new MismatchError(path, `is ${describeValue(value)}, but the schema expects ${expected}`)
+    }
     const scalarMethods = writer as unknown as ScalarMethods
     // protobufjs takes large numbers as strings.
     const isLarge = typeof plain === 'bigint' && !Number.isSafeInteger(Number(plain))
@@ -224,8 +230,9 @@ function readMessage(
   const after = reader.pos
   const all = message.field.map((field) => {
     const value = values.get(field.name) ?? defaultValueOf(parsed, message, field)
-    if (value !== undefined && isMerged(field))
+    if (value !== undefined && isMerged(field)) {
       return [field.name, readNestedMessage(context, field, null, value as ByteRange[], depth)] as const
+    }
     return [field.name, value instanceof Map ? Object.fromEntries(value) : value] as const
   })
   reader.pos = after
@@ -278,7 +285,9 @@ function readField(context: DecodeContext, message: ProtoMessage, values: Map<st
     const last = reader.uint32() + reader.pos
     while (reader.pos < last) list.push(one())
     checkEnd(reader, last)
-  } else list.push(isMerged(field) ? skipMessage(reader) : one())
+  } else {
+    list.push(isMerged(field) ? skipMessage(reader) : one())
+  }
 }
 
 /** The last member of a oneof on the wire wins. */

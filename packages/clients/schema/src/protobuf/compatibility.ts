@@ -162,8 +162,9 @@ function oneofProblems(current: ProtoMessage, old: ProtoMessage, path: string): 
     if (memberNumbers.length > 0 && removed.length > 0) {
       return [problem('ONEOF_FIELD_REMOVED', at, `the oneof "${name}" has lost the field ${removed.join(', ')}`)]
     }
-    if (moved.length > 1)
+    if (moved.length > 1) {
       return [problem('MULTIPLE_FIELDS_MOVED_TO_ONEOF', at, `several fields are now in the oneof "${name}"`)]
+    }
     if (moved.length === 1 && before.length > 0) {
       return [problem('FIELD_MOVED_TO_EXISTING_ONEOF', at, `the field ${moved[0]} is now in the oneof "${name}"`)]
     }

@@ -38,7 +38,9 @@ export function parseProto(text: string, references: readonly NamedSchema[]): Pa
         const found = find(name)
         if (!(found instanceof protobuf.Type)) return null
         const message = messageOf(found)
-        for (const field of message.field) if (found.fields[field.name]?.hasPresence === true) withPresence.add(field)
+        for (const field of message.field) {
+          if (found.fields[field.name]?.hasPresence === true) withPresence.add(field)
+        }
         return message
       }),
       hasPresence: (field) => withPresence.has(field),
@@ -95,8 +97,9 @@ function addWellKnown(
     if (root.files.includes(path) || references.some(({ name }) => name === path)) continue
     root.files.push(path)
     const known = protobuf.common.get(path)
-    if (known?.nested !== undefined) root.addJSON(known.nested)
-    else if (Object.hasOwn(WELL_KNOWN, path)) {
+    if (known?.nested !== undefined) {
+      root.addJSON(known.nested)
+    } else if (Object.hasOwn(WELL_KNOWN, path)) {
       addWellKnown(root, protobuf.parse(WELL_KNOWN[path]!, root, { keepCase: true }).imports, references)
     } else if (known === null) {
       throw new SchemaError('INVALID_SCHEMA', `there is no reference with the name "${path}", which the schema imports`)

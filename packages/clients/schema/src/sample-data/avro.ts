@@ -30,8 +30,9 @@ function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position
       generate(sampler, sizes, inner, entryOf(position, at)),
     )
   if (type.kind === 'record') {
-    if (!sizes.has(type) && position.ancestors.includes(type))
+    if (!sizes.has(type) && position.ancestors.includes(type)) {
       throw new SampleDataError(position, 'is infinitely recursive')
+    }
     const inside = sampler.enter(position, [type], shortName(type.name))
     return Object.fromEntries(
       type.fields.map((field) => [
@@ -45,8 +46,9 @@ function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position
     return wrapUnion(type, branch, generate(sampler, sizes, branch, position))
   }
   if (type.kind === 'array') return entries(type.items)
-  if (type.kind === 'map')
+  if (type.kind === 'map') {
     return Object.fromEntries(entries(type.values).map((one) => [plausibleText(sampler, ROOT), one]))
+  }
   if (type.kind !== 'enum') return samplePrimitive(sampler, type, position)
   if (type.symbols.length === 0) throw new SampleDataError(position, 'is an enum without symbols')
   return sampler.copy(position, sampler.oneOf(type.symbols))
@@ -97,8 +99,9 @@ function bytesFor(sampler: Sampler, type: Primitive | Fixed, logical: string, po
   if (logical === 'decimal' && isCount(precision)) {
     return plausibleDecimal(sampler, position, precision, isCount(scale) ? scale : 0, size)
   }
-  if (logical === 'uuid' && size === 16)
+  if (logical === 'uuid' && size === 16) {
     return Buffer.from(plausibleText(sampler, position, 'uuid').replaceAll('-', ''), 'hex')
+  }
   // Months, days and milliseconds, each a little-endian 32-bit integer.
   if (logical === 'duration' && size === 12) return Buffer.alloc(12).fill(sampler.between(1, 30), 4, 5)
   if (logical !== 'big-decimal' || size !== undefined) return sampler.bytes(size ?? 6)
@@ -123,7 +126,9 @@ function sizeOf(type: Avro, sizes: Sizes): number {
 /** Iterates to a fixed point, because records can be mutually recursive. */
 function smallestSizes(top: Avro): Sizes {
   const types = new Set([top])
-  for (const type of types) for (const inner of innerTypes(type)) types.add(inner)
+  for (const type of types) {
+    for (const inner of innerTypes(type)) types.add(inner)
+  }
   const records = [...types].filter((type) => type.kind === 'record').reverse()
   const sizes = new Map<RecordType, number>()
   for (let isChanged = true; isChanged; ) {

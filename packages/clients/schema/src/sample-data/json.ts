@@ -54,13 +54,16 @@ function generate(sampler: Sampler, views: readonly View[], position: Position):
 function collectConstraints(attempt: Attempt, view: View): void {
   if (attempt.views.has(view)) return
   attempt.views.add(view)
-  if (view.kind === 'allOf') for (const part of view.parts) collectConstraints(attempt, part())
-  else if ('parts' in view) {
+  if (view.kind === 'allOf') {
+    for (const part of view.parts) collectConstraints(attempt, part())
+  } else if ('parts' in view) {
     const parts = view.parts.map((part) => part())
     collectConstraints(attempt, chooseBranch(attempt, parts))
   } else if (view.kind === 'if') {
     const parts = attempt.sampler.oneOf([[view.condition, view.yes], [view.no]])
-    for (const part of parts) if (part !== null) collectConstraints(attempt, part())
+    for (const part of parts) {
+      if (part !== null) collectConstraints(attempt, part())
+    }
   }
 }
 
@@ -77,16 +80,18 @@ function generateCandidate(attempt: Attempt): unknown {
   const views = [...attempt.views]
   if (views.some(({ kind }) => kind === 'nothing')) throw new SampleDataError(attempt.position, 'allows no value')
   const lists = views.flatMap((view) => (view.kind === 'enum' ? [view.values] : []))
-  if (lists.length > 0)
+  if (lists.length > 0) {
     return sampler.copy(attempt.position, sampler.oneOf(lists.toSorted((a, b) => a.length - b.length)[0]!) ?? null)
+  }
   const typed = views.filter(isTyped)
   const examples = valuesOf(typed, 'examples').flat()
   // Without `type`, a keyword only hints at the type.
   const named = typed.filter(({ keywords }) => keywords['type'] !== undefined)
   const kind = (named[0] ?? typed[0])?.kind ?? (number === 0 ? 'string' : sampler.oneOf(KINDS))
   const isContainer = kind === 'object' || kind === 'array'
-  if (examples.length > 0 && number === (isContainer ? 1 : 0))
+  if (examples.length > 0 && number === (isContainer ? 1 : 0)) {
     return sampler.copy(attempt.position, sampler.oneOf(examples))
+  }
   const position = number < MAX_ATTEMPTS / 3 ? attempt.position : { ...attempt.position, words: '' }
   switch (kind) {
     case 'null':
@@ -167,8 +172,9 @@ function sampleObject({ sampler, position, number, views }: Attempt, typed: read
   }
   const isMap = declared.length === 0 && values.size === 0
   const size = Math.max(min, isMap ? Math.min(max, sampler.entries(inside)) : 0)
-  for (let tries = 0; values.size < size && tries < size * 3; tries++)
+  for (let tries = 0; values.size < size && tries < size * 3; tries++) {
     add(sampleName(sampler, typed, inside), generateOptional)
+  }
   // The order of the schema is easier to read.
   const order = new Set([...declared.filter((name) => values.has(name)), ...values.keys()])
   return Object.fromEntries([...order].map((name) => [name, values.get(name)]))

@@ -203,7 +203,8 @@ function failureKey(payload: SchemaPayload): string {
 
 function classify(error: Error, isAmbiguous: boolean): DecodeResult<never> {
   if (error instanceof RuleError) return { kind: 'rule-failed', error }
-  if (error instanceof SchemaError && (error.retriable || error.status !== null))
+  if (error instanceof SchemaError && (error.retriable || error.status !== null)) {
     return { kind: 'lookup-failed', error }
+  }
   return isAmbiguous ? { kind: 'plain', schemaExists: true } : { kind: 'malformed', error }
 }

@@ -114,8 +114,12 @@ export class RegistryClient {
       sortedJson([references ?? [], metadata?.tags ?? {}, ruleSet ?? {}])
     const contract = contractOf(known)
     for (const version of (await this.#history(subject)).toReversed()) {
-      if (contractOf(version) === contract && (await this.byId(version.id, subject)).schema.text === known.schema.text)
+      if (
+        contractOf(version) === contract &&
+        (await this.byId(version.id, subject)).schema.text === known.schema.text
+      ) {
         return true
+      }
     }
     return false
   }
@@ -240,8 +244,9 @@ export class RegistryClient {
       const stored = await this.call<Stored>('GET', path)
       const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
-      if (format === undefined)
+      if (format === undefined) {
         throw new SchemaError('INVALID_SCHEMA', `schemas of the type ${schemaType} are not supported`)
+      }
       const referenced = new Map<string, Stored>()
       await this.#collectReferences(references, referenced)
       const own = writeRuleNames(stored)

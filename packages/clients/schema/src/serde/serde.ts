@@ -139,8 +139,9 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     deserialize(bytes, context) {
       const { part, headers } = context
       const payload = namedSchema(bytes, headers?.[headerName(part)])
-      if (payload === null)
+      if (payload === null) {
         throw new SchemaError('WRONG_FORMAT', `the ${part} has no schema id, so it was produced without a schema`)
+      }
       return after(sourceFor(context).schema(payload.frame.schema, subjectOf(context), context), (known) => {
         if (known.schemaType === format.schemaType) return read(framed(payload, known), bind(context)) as T
         throw new SchemaError(
@@ -181,8 +182,9 @@ function defaultSubject({ topic, part }: Context): string {
 function withId(data: Buffer, id: Registered, context: Context, options: SerdeOptions, { indexes }: Format): Buffer {
   const { isInternal, addHeader, part } = context
   if (options.schemaIdLocation !== 'header' || isInternal === true) return withPrefix(id, indexes, data)
-  if (addHeader === undefined)
+  if (addHeader === undefined) {
     throw new SchemaError('INVALID_USAGE', 'records have no headers here: use `schemaIdLocation: "payload"`')
+  }
   addHeader(headerName(part), header(id, indexes))
   return data
 }
@@ -228,8 +230,9 @@ function read(stored: Framed, binding: SerdeBinding): unknown {
   return after(migration, (migrate) =>
     after(source.contracts!.read(stored, rules), (plain) => {
       // Unchanged data means that no rule has run, as for a schema of another subject.
-      if (plain.data !== stored.data && hasSecrets(known.ruleSet))
+      if (plain.data !== stored.data && hasSecrets(known.ruleSet)) {
         context.encryption?.decrypted(context, encryptedFields(known))
+      }
       return migrate === null ? decode(plain) : migrate(plain, { known: format, message }, rules).then(decode)
     }),
   )
@@ -238,12 +241,13 @@ function read(stored: Framed, binding: SerdeBinding): unknown {
 function prepareRules({ known }: WriterVersion, binding: SerdeBinding): Promise<void> | undefined {
   const { contracts } = binding.source
   const [migration] = binding.context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
-  if (migration !== undefined)
+  if (migration !== undefined) {
     throw new RuleError(
       'INVALID_RULE',
       String(migration['name']),
       'is a migration, but Streams state stores cannot wait for one',
     )
+  }
   return after(contracts?.prepare(known, 'WRITE', ruleContext(binding)), () => contracts?.prepare(known, 'READ')) as
     | Promise<void>
     | undefined

@@ -64,7 +64,9 @@ class Mapper {
     const definitions = parts.filter((part) =>
       ['type', 'properties', 'items', 'enum', 'const'].some((name) => name in part),
     )
-    for (const part of definitions) if (!this.#ids.has(part)) this.#ids.set(part, this.#ids.size)
+    for (const part of definitions) {
+      if (!this.#ids.has(part)) this.#ids.set(part, this.#ids.size)
+    }
     // A parent and its child may extend the same base, so only the same combination is a recursion.
     const key = definitions.map((part) => this.#ids.get(part)).join()
     const structure = this.#expansion.expand(key, () => this.#structureOf(parts, this.#variantsOf(parts, variants)))
@@ -107,8 +109,9 @@ class Mapper {
       if (choices.length > 1) return { parts: [], isNullable }
       isNullable ||= choices.length < branches.length || typeNames(schema).includes('null')
       for (const inner of [...listOf(allOf), ...choices].reverse()) stack.push(inner)
-      if (this.#inference !== 'conservative' || choices.length === 0 || Array.isArray(schema['type']))
+      if (this.#inference !== 'conservative' || choices.length === 0 || Array.isArray(schema['type'])) {
         parts.push(schema)
+      }
     }
     return { parts, isNullable }
   }
@@ -147,8 +150,9 @@ class Mapper {
     if (allowed.length > 0 && types.length !== 1) return ANY
     const [type] = types
     const [hint] = valuesOf(parts, 'connect.type')
-    if ((type ?? 'object') === 'object' && valuesOf(parts, 'properties').some(isObject))
+    if ((type ?? 'object') === 'object' && valuesOf(parts, 'properties').some(isObject)) {
       return this.#structOf(parts, variants, type === undefined)
+    }
     const typeAt = (keyword: string): DataType => this.typeOf(valuesOf(parts, keyword), valuesOf(variants, keyword))
     if (type === 'object') {
       const patterns = valuesOf(parts, 'patternProperties')

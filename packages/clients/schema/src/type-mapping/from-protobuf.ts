@@ -34,8 +34,9 @@ export function fromProtobuf(parsed: ParsedProto, root: ProtoMessage, maxTypes: 
 
   function fieldType(message: ProtoMessage, field: ProtoField): DataType {
     const [keys, values] = mapEntry(message, field)?.field.map(itemType) ?? []
-    if (keys !== undefined && values !== undefined)
+    if (keys !== undefined && values !== undefined) {
       return { kind: 'map', keys, values: annotate(values, { optional: true }) }
+    }
     const items = itemType(field)
     if (field.label !== LABEL.repeated) return items
     const hasPairs = items.kind === 'struct' && items.fields.map(({ name }) => name).join() === 'key,value'
@@ -44,8 +45,9 @@ export function fromProtobuf(parsed: ParsedProto, root: ProtoMessage, maxTypes: 
 
   function itemType({ type, typeName = '', params = {} }: ProtoField): DataType {
     if (TYPES[type] === 'enum') return { kind: 'string', annotations: { name: typeName.slice(1) } }
-    if (TYPES[type] !== 'message')
+    if (TYPES[type] !== 'message') {
       return { kind: narrowInteger(SCALARS[TYPES[type]!] ?? 'int64', params['connect.type']) }
+    }
     const kind = WELL_KNOWN.find(({ name }) => name === typeName)?.kind
     if (kind === undefined) return structOf(parsed.message(typeName)!, typeName)
     if (kind === 'decimal') return decimalOf(params)

@@ -45,8 +45,9 @@ function shapeOf(schema: Schema, options: JsonOptions): JsonObject {
   if (schema.type === 'struct') return object(schema.fields!)
   if (schema.type === 'array') return { type: 'array', items: toJsonSchema(schema.items!, options) }
   if (schema.type === 'map') {
-    if (hasTextKeys(schema))
+    if (hasTextKeys(schema)) {
       return { type: 'object', 'connect.type': 'map', additionalProperties: toJsonSchema(schema.values!, options) }
+    }
     return { type: 'array', 'connect.type': 'map', items: object(entryFields(schema)) }
   }
   const [type, hint] = PRIMITIVES[schema.type]!

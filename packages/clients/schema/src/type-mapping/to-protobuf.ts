@@ -89,15 +89,17 @@ class ProtoFile {
       this.imports.add(logical.file)
       return logical.name
     }
-    if (schema.type === 'struct')
+    if (schema.type === 'struct') {
       return this.#message(
         shortName(validName(schema.name ?? `ConnectDefault${++this.#unnamedCount}`)),
         schema.fields!,
         scope,
       )
+    }
     const simple = PRIMITIVE_TYPES[schema.type]
-    if (simple === undefined)
+    if (simple === undefined) {
       throw new RangeError('Protobuf does not support directly nested arrays or maps. Wrap the inner one in a struct')
+    }
     if (schema.optional !== true || this.#options.nulls !== 'wrapper') return simple[0]
     this.imports.add('google/protobuf/wrappers.proto')
     return `.google.protobuf.${simple[1]}`

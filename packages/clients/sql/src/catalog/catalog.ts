@@ -110,9 +110,12 @@ export class Catalog {
     if (this.validate(command) === null) {
       if (command.type === 'create') sources.set(command.source.name, command.source)
       if ('query' in command && command.query !== null) queries.set(command.query.id, command.query)
-      if (command.type === 'terminate') for (const id of command.ids) queries.delete(id)
-      if (command.type === 'pause' || command.type === 'resume')
+      if (command.type === 'terminate') {
+        for (const id of command.ids) queries.delete(id)
+      }
+      if (command.type === 'pause' || command.type === 'resume') {
         for (const id of command.ids) queries.set(id, { ...queries.get(id)!, isPaused: command.type === 'pause' })
+      }
       if (command.type === 'drop') {
         sources.delete(command.name)
         for (const { id } of this.queriesOf(command.name).writers) queries.delete(id)
@@ -133,10 +136,11 @@ export class Catalog {
       const unknown = command.ids.find((id) => !this.queries.has(id))
       return unknown === undefined ? null : `there is no query ${unknown}. \`show queries\` lists all`
     }
-    if (command.type === 'drop')
+    if (command.type === 'drop') {
       return this.sources.has(command.name)
         ? this.#checkNotInUse(command.name, true)
         : `there is no stream or table ${command.name}`
+    }
     if (command.type === 'create') {
       const { name } = command.source
       const old = this.sources.get(name)
@@ -155,8 +159,9 @@ export class Catalog {
     const duplicate = [...this.queries.values()].find(
       (one) => one !== replaced && (one.id === id || one.applicationId === applicationId),
     )
-    if (duplicate !== undefined)
+    if (duplicate !== undefined) {
       return duplicate.id === id ? `there is a query ${id} already` : `this query runs already as ${duplicate.id}`
+    }
     const needed = [...sources.filter(({ statement }) => statement !== ''), ...(ownsSink ? [] : [sink])]
     const changed = needed.find(({ name, statement }) => this.sources.get(name)?.statement !== statement)
     return changed === undefined ? null : `${changed.name} has changed in the meantime. Send the statement again`

@@ -51,8 +51,9 @@ export async function commandOf(
   const problem = catalog.validate(command)
   if (problem !== null) throw new SqlError(problem)
   await check?.(command)
-  if (command.type === 'create')
+  if (command.type === 'create') {
     await ensureTopic(command.source, command.query, (statement as Create).properties, environment)
+  }
   // Register the schemas as the author, because the account that runs the query may have more permissions.
   if (command.type === 'insert') await writerFor(command.query.sink, environment.registry)
   if ('query' in command && command.query !== null) await commitStart(command.query, environment)
@@ -95,10 +96,11 @@ async function refuseChangedJoinMode(
   const hasState = { current: hasStore('owners'), temporal: hasStore('histories') }
   const mode = joinsCurrentRows === true ? 'current' : 'temporal'
   const otherMode = mode === 'current' ? 'temporal' : 'current'
-  if (hasState[otherMode] && !hasState[mode])
+  if (hasState[otherMode] && !hasState[mode]) {
     throw new SqlError(
       `this query has stored the state of a ${otherMode} join. To continue it: set 'ottla.table.join' = '${otherMode}'. To start over: drop ${sink.kind} ${sink.name}`,
     )
+  }
 }
 
 /** Builds the command without side effects. `dialect` applies to a new query. */
@@ -109,8 +111,9 @@ export async function draftCommand(
   dialect: number = DIALECT,
 ): Promise<Command | null> {
   if (statement.type === 'drop') return await dropCommand(statement, catalog, environment)
-  if (statement.type === 'insert select')
+  if (statement.type === 'insert select') {
     return { type: 'insert', query: await planInsert(statement, catalog, environment, dialect) }
+  }
   if (statement.type !== 'create') {
     const { type, id } = statement
     return { type, ids: id === null ? [...catalog.queries.keys()] : [resolveQueryId(id, catalog)] }
@@ -119,8 +122,9 @@ export async function draftCommand(
   const existing = catalog.source(statement.name)
   if (ifExists === 'skip' && existing !== undefined) return null
   const replaces = ifExists === 'replace'
-  if (select === null)
+  if (select === null) {
     return createCommand(await declareSource(statement, text, environment.registry), null, replaces, catalog)
+  }
   const owner = replaces && existing !== undefined ? catalog.ownerOf(existing.name) : undefined
   if (owner !== undefined) {
     const query = await planUpgrade(owner, statement, select, catalog, environment)
@@ -175,10 +179,12 @@ async function dropCommand(
 ): Promise<Command | null> {
   const source = catalog.source(name)
   if (source === undefined && ifExists) return null
-  if (source !== undefined && source.kind !== kind)
+  if (source !== undefined && source.kind !== kind) {
     throw new SqlError(`${source.name} is a ${source.kind}: write drop ${source.kind}`)
-  if (source?.isReadOnly === true && deletesTopic)
+  }
+  if (source?.isReadOnly === true && deletesTopic) {
     throw new SqlError(`${source.name} is read-only, so its topic cannot be deleted`)
+  }
   if (deletesTopic && source !== undefined) await refuseControlTopic(source.topic, environment)
   const other = [...catalog.sources.values()].find((one) => one !== source && one.topic === source?.topic)
   if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} has the same topic. Drop it first`)
@@ -193,18 +199,22 @@ async function planPersistent(
   { dialect, previous }: { readonly dialect: number; readonly previous?: PersistentQuery },
 ): Promise<{ readonly sources: Source[]; readonly plan: QueryPlan }> {
   if (select.limit !== null) throw new SqlError('"limit" is not possible in a persistent query')
-  if (select.orderBy.length > 0)
+  if (select.orderBy.length > 0) {
     throw new SqlError(
       '"order by" is not supported here, because results are written to the topic in the order they change',
     )
+  }
   const inputs = await resolveInputs(select, catalog, environment, (topics) =>
     copyReader(select, topics, environment, true),
   )
   // A replacement can select the keys that its stores already hold, without reading their records again.
-  if (previous !== undefined)
-    for (const source of inputs.sources)
-      if (keyColumns(source).length > 0 || mentionsColumn(select, ['_KEY']))
+  if (previous !== undefined) {
+    for (const source of inputs.sources) {
+      if (keyColumns(source).length > 0 || mentionsColumn(select, ['_KEY'])) {
         await inputs.reader.isMasked(source.topic, null, {}, 'key')
+      }
+    }
+  }
   const current = inputs.sources.map((source) =>
     dialect === 1 ? { ...source, key: legacyEncoding(source.key), value: legacyEncoding(source.value) } : source,
   )
@@ -233,8 +243,9 @@ async function planInsert(
   checkProperties(properties, 'insert')
   const sink = await requireWritable(insert.name, catalog, environment)
   const { sources, plan } = await planPersistent(text, select, catalog, environment, { dialect })
-  if (sink.kind !== 'stream' || plan.kind !== 'stream')
+  if (sink.kind !== 'stream' || plan.kind !== 'stream') {
     throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
+  }
   if (isTyped(sink) && (isTyped(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
   const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
   const actual = [...keys, ...plan.columns.filter(({ role }) => role === 'value')]
@@ -261,8 +272,9 @@ async function planInsert(
   const { writers } = catalog.queriesOf(sink.name)
   const sum = checksum(text)
   for (const writer of writers) {
-    if ((await withQuota(environment.cpu, () => checksum(writer.statement))) === sum)
+    if ((await withQuota(environment.cpu, () => checksum(writer.statement))) === sum) {
       throw new SqlError(`this query runs already as ${writer.id}`)
+    }
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
   return await buildQuery({ id, statement: text, ownsSink: false, sources, sink, dialect }, select, environment)
@@ -274,8 +286,9 @@ export async function requireWritable(
   environment: Pick<Environment, 'kafka'>,
 ): Promise<Source> {
   const sink = catalog.source(name)
-  if (sink === undefined)
+  if (sink === undefined) {
     throw new SqlError(`there is no stream or table ${declaredName(name)}. Declare it with "create stream"`)
+  }
   if (sink.isReadOnly) throw new SqlError(`${sink.name} is read-only`)
   await refuseControlTopic(sink.topic, environment)
   return sink
@@ -283,8 +296,9 @@ export async function requireWritable(
 
 /** Services act on the records of a control topic with their own permissions. Rejects with SqlError. */
 export async function refuseControlTopic(topic: string, { kafka }: Pick<Environment, 'kafka'>): Promise<void> {
-  if (isControlTopic(topic, await fetchControlResources(kafka.engine)))
+  if (isControlTopic(topic, await fetchControlResources(kafka.engine))) {
     throw new SqlError(`${topic} is a control topic, which SQL cannot change`)
+  }
 }
 
 type QueryParts = Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>
@@ -292,8 +306,9 @@ type QueryParts = Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>
 async function buildQuery(parts: QueryParts, select: Select, environment: Environment): Promise<PersistentQuery> {
   const { sources, sink } = parts
   await refuseControlTopic(sink.topic, environment)
-  if (sources.some(({ topic }) => topic === sink.topic))
+  if (sources.some(({ topic }) => topic === sink.topic)) {
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
+  }
   return {
     ...parts,
     ...settingsOf(environment),
@@ -350,8 +365,9 @@ async function ensureTopic(
   if (existing === undefined) {
     await refuseControlTopic(name, { kafka })
     const partitions = expected ?? partitionCount(query?.sources[0]!.topic)
-    if (partitions === undefined)
+    if (partitions === undefined) {
       throw new SqlError(`there is no topic "${name}". To create it, add for example partitions = 1 to "with"`)
+    }
     await writerFor(source, registry)
     await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
     return
@@ -365,8 +381,9 @@ async function ensureTopic(
     CLEANUP_POLICY: settings['cleanup.policy'],
   }
   for (const [property, value] of Object.entries(currentProperties)) {
-    if (property in properties && properties[property] !== `${value}`)
+    if (property in properties && properties[property] !== `${value}`) {
       throw new SqlError(`the topic ${name} exists, and its ${property} is ${value}. Leave out the property`)
+    }
   }
   if (query === null) return
   if (source.value.format === 'AUTO' && (await groups.committed(query.applicationId)).length === 0) {

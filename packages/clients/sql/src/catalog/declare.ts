@@ -23,17 +23,19 @@ export async function declareSource(create: Create, statement: string, registry:
   const { kind, properties, isReadOnly } = create
   checkProperties(properties, 'declaration')
   const topic = properties['KAFKA_TOPIC']
-  if (topic === undefined)
+  if (topic === undefined) {
     throw new SqlError("a declaration needs its topic: with (kafka_topic = 'orders', value_format = 'json')")
+  }
   const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
   const value = parseEncoding(properties, 'VALUE', null)
   const inferColumns = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
     const hasColumns = create.columns.some((one) => one.role === role)
     const isPinned = encoding.schemaId !== undefined
-    if (hasColumns && isPinned)
+    if (hasColumns && isPinned) {
       throw new SqlError(
         `${role.toUpperCase()}_SCHEMA_ID defines the ${role} columns, so the statement cannot list them`,
       )
+    }
     if (SCHEMA_TYPES[encoding.format] === undefined || hasColumns) return []
     const type = await inferType(registry, `${topic}-${role}`, encoding)
     if (type === null) return []
@@ -60,8 +62,9 @@ export async function declareSource(create: Create, statement: string, registry:
         : `the registry has no ${value.format} schema for ${topic}-value, so `
     throw new SqlError(`${reason}the statement needs the columns of the value, for example (id int, total double)`)
   }
-  if (kind === 'table' && keyColumns({ columns }).length === 0)
+  if (kind === 'table' && keyColumns({ columns }).length === 0) {
     throw new SqlError('a table needs a key, for example (id int primary key, ...)')
+  }
   const draft = { name: declaredName(create.name), kind, topic, columns, key, value, isReadOnly, statement }
   return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
 }
@@ -82,11 +85,13 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
   const values = plan.columns.filter(
     ({ role, name }) => role === 'value' && !(first.window && /^WINDOW(?:START|END)$/.test(name)),
   )
-  if (isTyped({ key }) && values.length === 0)
+  if (isTyped({ key }) && values.length === 0) {
     throw new SqlError('the result needs a column besides its key. as_value(id) copies a key column into the value')
+  }
   const value = parseEncoding(properties, 'VALUE', first.value)
-  if (isTyped({ key }) && value.format === 'AUTO')
+  if (isTyped({ key }) && value.format === 'AUTO') {
     throw new SqlError('with a KEY_FORMAT, "with" also needs a VALUE_FORMAT')
+  }
   const draft = {
     name,
     kind,
@@ -105,10 +110,12 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
 /** As in ksqlDB, a persistent query must select all its key columns. */
 export function checkKey({ keyNames, keyLabels, kind }: QueryPlan): void {
   const missing = keyLabels.filter((_, at) => keyNames[at] === null)
-  if (missing.length > 0)
+  if (missing.length > 0) {
     throw new SqlError(`the key of the result is ${missing.join(' and ')}, so the query must select that, too`)
-  if (kind === 'table' && keyNames.length === 0)
+  }
+  if (kind === 'table' && keyNames.length === 0) {
     throw new SqlError('a table needs a key. Write for example: select 1 as id, count(*) ... group by 1')
+  }
 }
 
 function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Create): Source {
@@ -116,11 +123,13 @@ function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Creat
   if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`"${topic}" cannot be the name of a topic. Set KAFKA_TOPIC`)
   for (const [at, { name, type, role, header }] of columns.entries()) {
     if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`two columns are called ${name}`)
-    if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_'))
+    if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_')) {
       throw new SqlError(`${name} is a reserved system column. Rename the column`)
+    }
     const expected = header === undefined ? HEADERS_TYPE : 'BYTES'
-    if (role === 'header' && typeText(type) !== expected)
+    if (role === 'header' && typeText(type) !== expected) {
       throw new SqlError(`the column ${name} must have the type ${expected}`)
+    }
   }
   return {
     ...source,

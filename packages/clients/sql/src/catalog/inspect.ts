@@ -63,8 +63,9 @@ export async function inspectCatalog(
   }
   const { what } = request
   if (what === 'queries') return { type: what, queries: [...catalog.queries.values()] }
-  if (what === 'streams' || what === 'tables')
+  if (what === 'streams' || what === 'tables') {
     return { type: what, sources: [...catalog.sources.values()].filter(({ kind }) => `${kind}s` === what) }
+  }
   if (what === 'functions') return { type: what, functions: listedFunctions }
   const topics = (await environment.kafka.admin().topics.list({ internal: true }))
     .filter(({ name }) => what === 'all topics' || !isInternal(name))
@@ -134,8 +135,9 @@ export function rowsOf(result: InspectionResult): JsonObject[] {
   if (result.type === 'topics') return [...result.topics]
   if (result.type === 'functions') return [...result.functions]
   if (result.type === 'function') return functionRows(result.function)
-  if (result.type === 'queries')
+  if (result.type === 'queries') {
     return result.queries.map(({ id, sink, statement }) => ({ id, sink: sink.name, topic: sink.topic, statement }))
+  }
   if ('sources' in result) {
     return result.sources.map(({ name, topic, key, value, window }) => ({
       name,

@@ -32,18 +32,21 @@ const DELIMITERS: Readonly<Record<string, string>> = { TAB: '\t', SPACE: ' ' }
 
 export function checkProperties(properties: Properties, use: 'declaration' | 'query' | 'insert'): void {
   const unknown = Object.keys(properties).find((name) => !ALLOWED_PROPERTIES[use].includes(name))
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new SqlError(
       `the property ${unknown} is not supported here. Supported properties: ${ALLOWED_PROPERTIES[use].join(', ')}`,
     )
-  if ('FORMAT' in properties && ('KEY_FORMAT' in properties || 'VALUE_FORMAT' in properties))
+  }
+  if ('FORMAT' in properties && ('KEY_FORMAT' in properties || 'VALUE_FORMAT' in properties)) {
     throw new SqlError('FORMAT is for both the key and the value, so leave out KEY_FORMAT and VALUE_FORMAT')
+  }
 }
 
 export function integerProperty(properties: Properties, name: string, min: number): number | undefined {
   const text = properties[name]
-  if (text === undefined || (/^-?\d{1,15}$/.test(text) && Number(text) >= min))
+  if (text === undefined || (/^-?\d{1,15}$/.test(text) && Number(text) >= min)) {
     return text === undefined ? text : Number(text)
+  }
   throw new SqlError(`${name} must be an integer of at least ${min}`)
 }
 
@@ -59,8 +62,9 @@ export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inh
         ? inherited.delimiter
         : undefined
       : (DELIMITERS[delimiterText.toUpperCase()] ?? delimiterText)
-  if (delimiter !== undefined && (format !== 'DELIMITED' || delimiter.length !== 1))
+  if (delimiter !== undefined && (format !== 'DELIMITED' || delimiter.length !== 1)) {
     throw new SqlError(`${part}_DELIMITER is one character, TAB or SPACE, and is for the format DELIMITED`)
+  }
   return {
     format,
     ...(delimiter !== undefined && { delimiter }),
@@ -75,11 +79,13 @@ function parseSchemaChoice(
   format: Format,
 ): Pick<Encoding, 'schemaName' | 'schemaId'> {
   const schemaName = properties[`${part}_SCHEMA_FULL_NAME`] ?? properties[`${part}_AVRO_SCHEMA_FULL_NAME`]
-  if (schemaName !== undefined && format !== 'AVRO' && format !== 'PROTOBUF')
+  if (schemaName !== undefined && format !== 'AVRO' && format !== 'PROTOBUF') {
     throw new SqlError(`${part}_SCHEMA_FULL_NAME is for AVRO and PROTOBUF`)
+  }
   const schemaId = integerProperty(properties, `${part}_SCHEMA_ID`, 1)
-  if (schemaId !== undefined && SCHEMA_TYPES[format] === undefined)
+  if (schemaId !== undefined && SCHEMA_TYPES[format] === undefined) {
     throw new SqlError(`${part}_SCHEMA_ID is for AVRO, PROTOBUF and JSON_SR`)
+  }
   return { ...(schemaName !== undefined && { schemaName }), ...(schemaId !== undefined && { schemaId }) }
 }
 
@@ -109,10 +115,11 @@ export function resolveEncoding(
   const wraps = part === 'VALUE' ? properties['WRAP_SINGLE_VALUE']?.toLowerCase() : undefined
   const canUnwrap = columns.length === 1 && ['JSON', 'JSON_SR', 'AVRO'].includes(format)
   const isImplied = columns.length === 1 && wraps === IMPLIED_WRAPPING[format]
-  if (wraps !== undefined && !isImplied && !(canUnwrap && ['true', 'false'].includes(wraps)))
+  if (wraps !== undefined && !isImplied && !(canUnwrap && ['true', 'false'].includes(wraps))) {
     throw new SqlError(
       'WRAP_SINGLE_VALUE must be true or false, and requires a single value column. Only JSON, JSON_SR and AVRO support both settings',
     )
+  }
   if (format === 'AUTO') return encoding
   checkStorable(format, part, columns)
   if (format === 'PROTOBUF_NOSR') plainProtobuf(encoding, columns)
@@ -121,15 +128,18 @@ export function resolveEncoding(
 
 function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', columns: readonly Column[]): void {
   const advice = `Choose another ${part}_FORMAT, for example JSON`
-  if (columns.length > (format === 'NONE' ? 0 : format === 'KAFKA' ? 1 : Number.POSITIVE_INFINITY))
+  if (columns.length > (format === 'NONE' ? 0 : format === 'KAFKA' ? 1 : Number.POSITIVE_INFINITY)) {
     throw new SqlError(`the format ${format} cannot store ${columns.map(({ name }) => name).join(' and ')}. ${advice}`)
+  }
   for (const { name, type } of columns) {
-    if ((SCHEMA_TYPES[format] !== undefined || format === 'PROTOBUF_NOSR') && isInexact(type))
+    if ((SCHEMA_TYPES[format] !== undefined || format === 'PROTOBUF_NOSR') && isInexact(type)) {
       throw new SqlError(
         `the format ${format} needs the exact type of ${name}. Give it one, for example with cast(${name} as double)`,
       )
-    if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested(type))
+    }
+    if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested(type)) {
       throw new SqlError(`the format ${format} cannot store ${name} ${typeText(type)}. ${advice}`)
+    }
   }
 }
 
@@ -145,11 +155,13 @@ export function parseTimestampColumn(properties: Properties, columns: readonly C
   const { TIMESTAMP: name, TIMESTAMP_FORMAT: pattern = null } = properties
   if (name === undefined && pattern === null) return null
   const column = findByName(columns, name?.replaceAll('`', '') ?? '')
-  if (column === undefined)
+  if (column === undefined) {
     throw new SqlError(`TIMESTAMP must name one of the columns ${columns.map((one) => one.name).join(', ')}`)
+  }
   const { kind } = column.type
-  if (pattern === null ? kind !== 'BIGINT' && kind !== 'TIMESTAMP' : kind !== 'STRING')
+  if (pattern === null ? kind !== 'BIGINT' && kind !== 'TIMESTAMP' : kind !== 'STRING') {
     throw new SqlError('the TIMESTAMP column must be a BIGINT, a TIMESTAMP, or a STRING with a TIMESTAMP_FORMAT')
+  }
   if (pattern !== null) datePattern(pattern)
   return { column: column.name, pattern }
 }
@@ -157,7 +169,8 @@ export function parseTimestampColumn(properties: Properties, columns: readonly C
 export function parseWindowType({ WINDOW_TYPE: specified, WINDOW_SIZE: size }: Properties): Source['window'] {
   if (specified === undefined && size === undefined) return null
   const type = (['tumbling', 'hopping', 'session'] as const).find((one) => one === specified?.toLowerCase())
-  if (type === undefined || (type === 'session') !== (size === undefined))
+  if (type === undefined || (type === 'session') !== (size === undefined)) {
     throw new SqlError("WINDOW_TYPE is 'session', or 'tumbling' or 'hopping' with a WINDOW_SIZE such as '1 hour'")
+  }
   return { type, sizeMs: size === undefined ? 0 : duration(new Cursor(size), "WINDOW_SIZE = '1 hour'") }
 }

@@ -26,8 +26,9 @@ const SOURCES = S + T + declare('stream', 'r', 'j int key, c int') + declare('ta
 async function catalogAfter(script: string, initial = Catalog.EMPTY): Promise<Catalog> {
   let [catalog, settings] = [initial, environment]
   for (const statement of parseScript(script)) {
-    if (statement.type === 'set') settings = withSetting(settings, statement)
-    else {
+    if (statement.type === 'set') {
+      settings = withSetting(settings, statement)
+    } else {
       const command = (await draftCommand(statement as Change, catalog, settings))!
       expect(catalog.validate(command)).toBeNull()
       catalog = catalog.with(command)

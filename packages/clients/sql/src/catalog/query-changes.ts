@@ -13,8 +13,9 @@ import { describeChange, incompatibleSourceChange, type Trait } from './source-c
 
 /** Throws SqlError with the first incompatible difference. */
 export function checkUpgrade(before: PersistentQuery, after: PersistentQuery): void {
-  if (before.unmask && !after.unmask)
+  if (before.unmask && !after.unmask) {
     throw new SqlError(`${before.id} copies tagged fields, so its replacement also needs --unmask`)
+  }
   const problem = describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleSourceChange(before.sink, after.sink)
   if (problem !== null) throw upgradeError(before, problem)
 }
@@ -35,13 +36,15 @@ export function upgradedSources(query: PersistentQuery, select: Select, current:
     const added = source.columns.filter(({ name }) => !names.has(name))
     // The state was computed with the types of the first sample, which a later sample must not change.
     if (source.value.format === 'AUTO') return { ...source, columns: names.size === 0 ? [] : [...columns, ...added] }
-    if (added.length > 0 && hasGroups(select) && mentionsColumn(select, ['_VALUE']))
+    if (added.length > 0 && hasGroups(select) && mentionsColumn(select, ['_VALUE'])) {
       throw upgradeError(query, `its groups were computed from a _value without the new column ${added[0]!.name}`)
+    }
     if (select.joins.length === 0) return source
     const selectsAll = select.items.some((item) => isStar(item) && item.struct === null)
     const missing = added.find(({ name }) => selectsAll || mentionsColumn(select, [name.toUpperCase()]))
-    if (missing !== undefined)
+    if (missing !== undefined) {
       throw upgradeError(query, `the join has stored rows of ${source.name} without the new column ${missing.name}`)
+    }
     return { ...source, columns }
   })
 }

@@ -14,8 +14,9 @@ export interface Trait {
 export function describeChange(before: readonly Trait[], after: readonly Trait[]): string | null {
   for (const [at, old] of before.entries()) {
     const { text, identity = text } = after[at]!
-    if ((old.identity ?? old.text) !== identity)
+    if ((old.identity ?? old.text) !== identity) {
       return `${old.name} would change from ${old.text || 'none'} to ${text || 'none'}`
+    }
   }
   return null
 }
@@ -64,12 +65,14 @@ function incompatibleColumnChange(before: Source, after: Source): string | null 
     const column = newColumns[at]
     // Protobuf's field numbers and `insert into ... values` depend on the position.
     if (column?.name !== old.name) return `the column ${old.name} would move, but new columns must come last`
-    if (columnText(column) !== columnText(old))
+    if (columnText(column) !== columnText(old)) {
       return `the column ${columnText(old)} would change to ${columnText(column)}`
+    }
   }
   const added = newColumns[oldColumns.length]
-  if (added !== undefined && before.value.format === 'DELIMITED')
+  if (added !== undefined && before.value.format === 'DELIMITED') {
     return `the existing DELIMITED records have no field for the new column ${added.name}`
+  }
   return null
 }
 

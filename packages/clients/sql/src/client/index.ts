@@ -44,8 +44,9 @@ export class SqlClient {
 
   constructor({ url, authorization, clusterId }: SqlClientOptions) {
     const parsed = URL.parse(url)
-    if (parsed === null || !/^https?:$/.test(parsed.protocol))
+    if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
       throw new SqlServerError(40_000, 'the URL of a SQL server must begin with http:// or https://')
+    }
     const { username, password, origin, pathname } = parsed
     const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`
     const authHeader = username === '' ? authorization : `Basic ${Buffer.from(login).toString('base64')}`

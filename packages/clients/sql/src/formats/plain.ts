@@ -13,8 +13,9 @@ export const KAFKA_TYPES: readonly string[] = [...Object.keys(FIXED_SIZES), 'STR
 export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
   if (kind === 'STRING') return bytes.toString()
   if (kind === 'BYTES') return Buffer.from(bytes)
-  if (bytes.length !== FIXED_SIZES[kind])
+  if (bytes.length !== FIXED_SIZES[kind]) {
     throw new BadRecord(`${kind} in the format KAFKA has ${FIXED_SIZES[kind]} bytes, and not ${bytes.length}`)
+  }
   return kind === 'DOUBLE' ? bytes.readDoubleBE() : simplify(Decimal.fromBytes(bytes, 0))
 }
 

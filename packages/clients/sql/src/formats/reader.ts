@@ -125,8 +125,9 @@ function readColumns(
     // These formats have no field names, so any tag masks all columns.
     return after(reader.isMasked(source.topic, bytes, headers, part), (isMasked) => {
       if (isMasked) return maskedRow()
-      if (format === 'PROTOBUF_NOSR')
+      if (format === 'PROTOBUF_NOSR') {
         return coerceFields(plainProtobuf(source[part], columns).decode(bytes), columns, '', unwrap)
+      }
       return all(
         format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
       )
@@ -161,7 +162,8 @@ export function rowTime(value: Value, column: string, pattern: string | null): n
   } catch (error) {
     throw new BadRecord(`${column}: ${(error as Error).message}`)
   }
-  if (ms === undefined || ms < 0 || !Number.isSafeInteger(ms))
+  if (ms === undefined || ms < 0 || !Number.isSafeInteger(ms)) {
     throw new BadRecord(`${column} is not a valid epoch timestamp`)
+  }
   return ms
 }

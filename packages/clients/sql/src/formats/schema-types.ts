@@ -52,8 +52,9 @@ export function declaredTypeOf(root: SchemaRoot): SqlType {
 }
 
 function collapse(type: mapping.DataType): mapping.DataType {
-  if (type.kind === 'struct')
+  if (type.kind === 'struct') {
     return { ...type, fields: type.fields.map((field) => ({ ...field, type: collapseChild(field.type) })) }
+  }
   if (type.kind === 'map') return { ...type, values: collapseChild(type.values) }
   if (type.kind !== 'array') return type
   const items = collapseChild(type.items)
@@ -83,8 +84,9 @@ function sqlType(type: mapping.DataType, isJson = false): SqlType {
   if (logical !== undefined) return { ...logical, kind: logical.kind.toUpperCase() as Uppercase<typeof logical.kind> }
   if (type.kind === 'array') return arrayOf(sqlType(type.items, isJson))
   if (type.kind === 'map') return mapOf(sqlType(type.values, isJson))
-  if (type.kind === 'struct')
+  if (type.kind === 'struct') {
     return structOf(type.fields.map((field) => ({ ...field, type: sqlType(field.type, isJson) })))
+  }
   // Stored declarations have BIGINT for these, and must keep matching their subjects.
   if (isJson && (type.kind === 'int8' || type.kind === 'int16')) return { kind: 'BIGINT' }
   return { kind: SQL_KINDS[type.kind] }
@@ -92,8 +94,9 @@ function sqlType(type: mapping.DataType, isJson = false): SqlType {
 
 /** The schema to register for a type. Names and optional fields are ksqlDB's, so that its consumers keep working. */
 export function schemaText(type: SqlType, { format, schemaName, nulls = 'lost' }: Encoding): string {
-  if (format === 'JSON_SR')
+  if (format === 'JSON_SR') {
     return JSON.stringify(mapping.toJsonSchema(connectSchema(type, null), { decimals: 'NUMERIC' }))
+  }
   const paths = new Set<string>()
   let structs = 0
   const nameOf = (path: string): string => {

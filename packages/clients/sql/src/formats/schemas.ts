@@ -64,8 +64,9 @@ export async function inferType(
 async function pinnedSchema(registry: RegistryClient, subject: string, encoding: Encoding): Promise<RegisteredSchema> {
   const id = encoding.schemaId!
   const known = await registry.byId(id, subject)
-  if (known.schemaType !== SCHEMA_TYPES[encoding.format])
+  if (known.schemaType !== SCHEMA_TYPES[encoding.format]) {
     throw new SqlError(`the schema ${id} has the type ${known.schemaType}, but the format is ${encoding.format}`)
+  }
   return { id, known, type: typeOfSchema(selectRoot(known, encoding)) }
 }
 
@@ -85,11 +86,13 @@ async function writerSchema(
   }
   const pinned = await pinnedSchema(registry, subject, encoding)
   const { id } = pinned
-  if (!canWriteWith(pinned, type))
+  if (!canWriteWith(pinned, type)) {
     throw new SqlError(`the schema ${id} describes ${typeText(pinned.type)}, which cannot store ${typeText(type)}`)
+  }
   const missing = missingField(pinned.known, type)
-  if (missing !== undefined)
+  if (missing !== undefined) {
     throw new SqlError(`the schema ${id} has no default for ${missing}, so the query must select it`)
+  }
   const known = await schemaForWriter(registry, subject, id)
   return (await registry.isVersionOf(subject, known))
     ? { id, known }
@@ -191,12 +194,15 @@ function coversColumns(schema: SqlType, required: SqlType, schemaType: string): 
   const isJson = schemaType === 'JSON'
   const content = contentOf(schema, required, schemaType)
   if (content !== null) return coversColumns(content, required, schemaType)
-  if (isJson && schema.kind === 'MAP' && required.kind === 'STRUCT')
+  if (isJson && schema.kind === 'MAP' && required.kind === 'STRUCT') {
     return required.fields.every(({ type }) => coversColumns(schema.item, type, schemaType))
-  if (schema.kind !== required.kind)
+  }
+  if (schema.kind !== required.kind) {
     return isJson && JSON_COMPATIBLE_KINDS[schema.kind]?.includes(required.kind) === true
-  if (schema.kind !== 'STRUCT' || required.kind !== 'STRUCT')
+  }
+  if (schema.kind !== 'STRUCT' || required.kind !== 'STRUCT') {
     return coversColumns(itemOf(schema), itemOf(required), schemaType)
+  }
   return required.fields.every(({ name, type }) => {
     const field = findByName(schema.fields, name)
     return field !== undefined && coversColumns(field.type, type, schemaType)

@@ -71,8 +71,9 @@ export function jsonValue(value: Value, type: SqlType = ANY): Value {
 
 /** Converts a value to the schema's field names and well-known types. */
 export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoMessage): unknown {
-  if (value instanceof Decimal)
+  if (value instanceof Decimal) {
     return { value: Buffer.from(value.toBytes()), precision: value.precision, scale: value.scale }
+  }
   if (value instanceof Time) return timeMessage(value.kind, value.date, Number(value.as('time').nanos % 1_000_000_000n))
   // A primitive in place of a message is the content of a wrapper.
   if (!isObject(value)) return value === null ? null : { value }
@@ -83,8 +84,9 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
       const field = findByName(message.field, name)
       if (field === undefined || one === null) return [field?.name ?? name, one]
       const item = mapEntry(message, field)?.field[1]
-      if (item !== undefined && isObject(one))
+      if (item !== undefined && isObject(one)) {
         return [field.name, Object.fromEntries(Object.entries(one).map(([key, inner]) => [key, single(inner, item)]))]
+      }
       const isMessageList = field.label === LABEL.repeated && TYPES[field.type] === 'message'
       const entry = isMessageList ? entryOf(parsed.message(field.typeName!)!.field) : null
       const items = entry !== null && isObject(one) ? entryList(one, TYPES[entry.key.type]!) : one

@@ -129,8 +129,9 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
         },
   sum_list: (type, _options, reversible) => {
     const item = itemOf(type)
-    if (type.kind !== 'ANY' && (type.kind !== 'ARRAY' || !(item.kind === 'ANY' || isNumeric(item))))
+    if (type.kind !== 'ANY' && (type.kind !== 'ARRAY' || !(item.kind === 'ANY' || isNumeric(item)))) {
       throw new SqlError('sum_list needs an array of numbers')
+    }
     const sum = singleArgAggregates['sum']!(item, [], reversible)
     const forEachItem =
       (change: Aggregate['merge']) =>

@@ -98,7 +98,8 @@ function encodingOf(name: string): BufferEncoding {
 function applyByteOrder(value: Value, order = 'BIG_ENDIAN'): Buffer {
   if (!/^(?:big|little)_endian$/i.test(order)) throw new SqlError("the order is 'BIG_ENDIAN' or 'LITTLE_ENDIAN'")
   const bytes = typeof value === 'string' || Buffer.isBuffer(value) ? Buffer.from(value) : null
-  if (bytes === null || bytes.length === 0 || bytes.length > 8)
+  if (bytes === null || bytes.length === 0 || bytes.length > 8) {
     throw new SqlError(`an integer needs 1 to 8 bytes, and not ${describeValue(value)}`)
+  }
   return /^l/i.test(order) ? bytes.reverse() : bytes
 }

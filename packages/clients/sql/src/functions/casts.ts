@@ -20,13 +20,15 @@ export function cast(value: Value, from: SqlType, to: SqlType, format: typeof te
   }
   if (to.kind === 'STRING') return format(value, from)
   if (to.kind === 'BOOLEAN') return booleanOf(value)
-  if (to.kind === 'ARRAY')
+  if (to.kind === 'ARRAY') {
     return Array.isArray(value) ? value.map((one: Value) => cast(one, itemOf(from), to.item, format)) : null
+  }
   if (to.kind === 'BYTES') return Buffer.isBuffer(value) ? value : null
   if (!isObject(value)) return null
   const entries = Object.entries(value)
-  if (to.kind !== 'STRUCT')
+  if (to.kind !== 'STRUCT') {
     return Object.fromEntries(entries.map(([key, one]) => [key, cast(one, itemOf(from), itemOf(to), format)]))
+  }
   const given = entries.map(([name, one]) => ({ name, one }))
   const fields = from.kind === 'STRUCT' ? from.fields : []
   return Object.fromEntries(

@@ -136,8 +136,9 @@ export function series(from: Numeric, to: Numeric, given: Numeric | undefined): 
   const distance = Number(EXACT_OPERATORS['-'](to, from))
   const step = given ?? (distance < 0 ? -1 : 1)
   const length = Math.floor(distance / Number(step)) + 1
-  if (!(length >= 1 && length <= MAX_SERIES_LENGTH))
+  if (!(length >= 1 && length <= MAX_SERIES_LENGTH)) {
     throw new SqlError(`a series must reach its end within ${MAX_SERIES_LENGTH} steps`)
+  }
   return Array.from({ length }, (_, at) => seriesItem(from, step, at))
 }
 

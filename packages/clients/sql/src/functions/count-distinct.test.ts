@@ -21,8 +21,9 @@ it.each([0, 1000])('compares values exactly, and continues a stored list of %i v
     null,
   )
   let state: Value = ['a', ...Array.from({ length }, (_, n) => `old-${n}`)]
-  for (const value of [Decimal.of('1.0'), Decimal.of('1.00'), 1, '1', 2n ** 53n, 2n ** 53n + 1n, 'a', null])
+  for (const value of [Decimal.of('1.0'), Decimal.of('1.00'), 1, '1', 2n ** 53n, 2n ** 53n + 1n, 'a', null]) {
     state = addDistinct(state, value, sets)
+  }
   expect(distinctCount(state)).toBe(length + 5)
 })
 

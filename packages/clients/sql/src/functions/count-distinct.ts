@@ -21,12 +21,16 @@ export function addDistinct(state: Value, value: Value, sets?: DistinctSets): Va
   const values = new Map<string, Value>()
   let set: SetHandle | null = null
   for (const part of partsOf(state as State)) {
-    if (Array.isArray(part)) for (const one of part) values.set(identityOf(one), one)
-    else set = set === null ? part : sets.union(set, part)
+    if (Array.isArray(part)) {
+      for (const one of part) values.set(identityOf(one), one)
+    } else {
+      set = set === null ? part : sets.union(set, part)
+    }
   }
   if (value !== null) values.set(identityOf(value), value)
-  if (set === null && values.size <= MAX_INLINE_VALUES && [...values.keys()].join('').length <= MAX_INLINE_LENGTH)
+  if (set === null && values.size <= MAX_INLINE_VALUES && [...values.keys()].join('').length <= MAX_INLINE_LENGTH) {
     return [...values.values()]
+  }
   set = set === null ? sets.create() : sets.renew(set)
   for (const identity of values.keys()) set = sets.add(set, identity)
   return set

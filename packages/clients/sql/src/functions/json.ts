@@ -77,8 +77,9 @@ const TYPE_PREFIX = '\u0000'
 export function encodeTyped(value: unknown): unknown {
   if (typeof value === 'string') return value.startsWith(TYPE_PREFIX) ? `${TYPE_PREFIX}string ${value}` : value
   if (Object.is(value, -0)) return `${TYPE_PREFIX}number -0`
-  if (typeof value === 'number')
+  if (typeof value === 'number') {
     return Number.isSafeInteger(value) || Math.abs(value) < 1e15 ? value : `${TYPE_PREFIX}number ${value}`
+  }
   if (typeof value === 'bigint') return `${TYPE_PREFIX}bigint ${value}`
   if (value instanceof Decimal) return `${TYPE_PREFIX}decimal ${String(value)}`
   if (value instanceof Time) return `${TYPE_PREFIX}${value.kind} ${value.nanos}`

@@ -51,7 +51,8 @@ it('a stored query without a dialect keeps the default grace period of `emit fin
       if (topic === 'COUNTS') results.push(String(value))
     },
   })
-  for (const timestamp of [0, 5000, 1, 86_400_000])
+  for (const timestamp of [0, 5000, 1, 86_400_000]) {
     await runner.process('s', { key: null, value: Buffer.from('{"k":"a"}'), timestamp, headers: {} })
+  }
   expect(results).toEqual(['{"N":2}'])
 }, 60_000)

@@ -24,8 +24,9 @@ export function isLike(text: string, pattern: string, escapeChar?: string): bool
     } else if (token === ANY_CHARACTER || token === characters[at]) {
       at++
       tokenIndex++
-    } else if (afterPercent < 0) return false
-    else {
+    } else if (afterPercent < 0) {
+      return false
+    } else {
       spend((at - percentEnd) / 8)
       tokenIndex = afterPercent
       at = ++percentEnd

@@ -69,8 +69,9 @@ export function compareNumbers(left: Numeric, right: Numeric): number {
 
 /** Rounds to `digits` fractional digits. A Decimal stays a Decimal if `digits` is positive. */
 export function roundTo(number: Numeric, digits: number, rounding: Rounding): Numeric {
-  if (typeof number === 'number' && (!Number.isFinite(number) || (Number.isInteger(number) && digits >= 0)))
+  if (typeof number === 'number' && (!Number.isFinite(number) || (Number.isInteger(number) && digits >= 0))) {
     return number
+  }
   const result = withSqlErrors(() => Decimal.of(number).withScale(digits, rounding))
   return number instanceof Decimal && digits > 0 ? result : simplify(result)
 }

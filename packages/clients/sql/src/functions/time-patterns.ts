@@ -10,8 +10,9 @@ const MAX_PATTERN_LENGTH = 100
 const patterns = new LruCache<string, DatePattern>({ maxSize: 1000 })
 
 export function datePattern(pattern: string): DatePattern {
-  if (pattern.length > MAX_PATTERN_LENGTH)
+  if (pattern.length > MAX_PATTERN_LENGTH) {
     throw new SqlError(`a date-time pattern must not exceed ${MAX_PATTERN_LENGTH} characters`)
+  }
   return patterns.getOrCompute(pattern, () => withSqlErrors(() => new DatePattern(pattern, 'DateTimeFormatter')))
 }
 

@@ -12,8 +12,9 @@ const addMs = ({ nanos }: Time, ms: number): Time => new Time('timestamp', nanos
 
 function shiftUnitMs(unit: string): number {
   const ms = unitMs(unit)
-  if (ms === undefined)
+  if (ms === undefined) {
     throw new SqlError(`unknown time unit ${unit}. Use milliseconds, seconds, minutes, hours or days`)
+  }
   return ms
 }
 
@@ -113,7 +114,8 @@ const DATE_PARTS: Readonly<Record<string, (date: Date) => number>> = {
 
 function datePart(unit: string, time: Time): number {
   const read = Object.hasOwn(DATE_PARTS, unit.toLowerCase()) ? DATE_PARTS[unit.toLowerCase()] : undefined
-  if (read === undefined)
+  if (read === undefined) {
     throw new SqlError(`date_part does not know '${unit}'. It knows ${Object.keys(DATE_PARTS).join(', ')}`)
+  }
   return read(time.date)
 }

@@ -32,16 +32,22 @@ export function spend(steps: number): void {
 /** Charges the budget for a value's size. Shared references count each time, as they would in JSON. */
 export function chargeFor<T>(value: T, depth = 0): T {
   if (!budget.isActive) return value
-  if (typeof value === 'string' || Buffer.isBuffer(value)) spend(1 + value.length / 8)
-  else if (typeof value === 'bigint')
+  if (typeof value === 'string' || Buffer.isBuffer(value)) {
+    spend(1 + value.length / 8)
+  } else if (typeof value === 'bigint') {
     spend(value < SMALL_BIGINT_LIMIT && value > -SMALL_BIGINT_LIMIT ? 1 : value.toString(16).length * 4)
-  else if (typeof value !== 'object' || value === null) spend(1)
-  else if (value instanceof Decimal) chargeFor(value.unscaled)
-  else {
+  } else if (typeof value !== 'object' || value === null) {
+    spend(1)
+  } else if (value instanceof Decimal) {
+    chargeFor(value.unscaled)
+  } else {
     if (depth > MAX_DEPTH) throw new SqlError(`a value has more than ${MAX_DEPTH} levels`)
     spend(4)
-    if (Array.isArray(value)) for (const item of value) chargeFor(item, depth + 1)
-    else for (const name in value) chargeFor(value[chargeFor(name)], depth + 1)
+    if (Array.isArray(value)) {
+      for (const item of value) chargeFor(item, depth + 1)
+    } else {
+      for (const name in value) chargeFor(value[chargeFor(name)], depth + 1)
+    }
   }
   return value
 }

@@ -51,8 +51,9 @@ function comparison(cursor: Cursor): Expression {
   }
   if (cursor.accept('is')) {
     const isNegated = cursor.accept('not')
-    if (cursor.accept('distinct', 'from'))
+    if (cursor.accept('distinct', 'from')) {
       return negateIf(cursor, isNegated, call(cursor, at, 'is distinct', left, operation(cursor, 0)))
+    }
     cursor.expect('null', 'where region is not null')
     return negateIf(cursor, isNegated, call(cursor, at, 'is null', left))
   }
@@ -88,8 +89,9 @@ function sign(cursor: Cursor): Expression {
   const { at } = cursor.next
   if (!cursor.accept('-')) return suffixes(cursor)
   const operand = cursor.nested(() => sign(cursor))
-  if (operand.type === 'value' && isNumber(operand.value))
+  if (operand.type === 'value' && isNumber(operand.value)) {
     return { ...operand, value: negative(operand.value), at, text: cursor.query.slice(at, cursor.end) }
+  }
   return call(cursor, at, 'negative', operand)
 }
 
@@ -99,15 +101,18 @@ function suffixes(cursor: Cursor): Expression {
   const example = 'customer->address->city, items[1]->product'
   let node = operand(cursor)
   for (;;) {
-    if (cursor.accept('::')) node = cast(cursor, at, node)
-    else if (!cursor.isAt('*', 1) && (cursor.accept('->') || cursor.accept('.'))) {
+    if (cursor.accept('::')) {
+      node = cast(cursor, at, node)
+    } else if (!cursor.isAt('*', 1) && (cursor.accept('->') || cursor.accept('.'))) {
       const names = [cursor.identifier('a field', example)]
       node = callNode(cursor, at, { name: '->', args: [node], names })
     } else if (cursor.accept('[')) {
       const index = expression(cursor)
       cursor.expect(']', example)
       node = call(cursor, at, '[]', node, index)
-    } else return node
+    } else {
+      return node
+    }
   }
 }
 
@@ -199,8 +204,9 @@ function argument(cursor: Cursor): Expression {
 function timeLiteral(cursor: Cursor): Expression {
   const { at, text: type } = cursor.take()
   const { text } = cursor.take()
-  if (parseTime(text) === null)
+  if (parseTime(text) === null) {
     throw new SqlError(`'${text}' is not a valid time. Write it like '2026-03-01 10:00:00'`, at)
+  }
   const to = { kind: type.toUpperCase() as 'TIME' }
   return callNode(cursor, at, { name: 'cast', args: [value(cursor, text, at)], to })
 }

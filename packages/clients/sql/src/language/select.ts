@@ -78,9 +78,11 @@ function orderByAliases(items: Select['items']): AliasLookup {
   for (const item of items) {
     if (isStar(item)) continue
     const { name, expression } = item
-    if (name !== null) (name.isQuoted ? quoted : unquoted).set(name.text, expression)
-    else if (expression.type === 'column' && expression.path.length === 1)
-      (isQuoted(expression) ? quoted : unquoted).set(expression.path[0], undefined)
+    if (name !== null) {
+      ;(name.isQuoted ? quoted : unquoted).set(name.text, expression)
+    } else if (expression.type === 'column' && expression.path.length === 1) {
+      ;(isQuoted(expression) ? quoted : unquoted).set(expression.path[0], undefined)
+    }
   }
   const upperCase = new Map([...quoted, ...unquoted].map(([name, value]) => [name.toUpperCase(), value]))
   return (column) => {
@@ -206,8 +208,9 @@ export function sourceName(cursor: Cursor): Name {
   if (type !== 'name' && type !== 'word' && type !== 'number') return cursor.fail('the name of a topic', EXAMPLE)
   const { text } = cursor.take()
   if (type === 'name') return { text, isQuoted: true, at }
-  while (cursor.next.at === cursor.end && /^[\w.-]+$/.test(cursor.next.text) && cursor.next.type !== 'name')
+  while (cursor.next.at === cursor.end && /^[\w.-]+$/.test(cursor.next.text) && cursor.next.type !== 'name') {
     cursor.take()
+  }
   return { text: cursor.query.slice(at, cursor.end), isQuoted: false, at }
 }
 

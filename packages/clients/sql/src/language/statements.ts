@@ -58,8 +58,9 @@ export function parseScript(
     const statements: Statement[] = []
     let [from, to] = [-1, 0]
     for (const { type, text, at, end } of tokenize(script, maxTokens)) {
-      if (type !== 'end' && (type !== 'symbol' || text !== ';')) [from, to] = [from < 0 ? at : from, end]
-      else if (from >= 0) {
+      if (type !== 'end' && (type !== 'symbol' || text !== ';')) {
+        ;[from, to] = [from < 0 ? at : from, end]
+      } else if (from >= 0) {
         const substituted = withErrorOffset(from, () => variables.substitute(script.slice(from, to)))
         withErrorOffset(
           from,
@@ -104,8 +105,9 @@ function parseBody(cursor: Cursor): StatementBody {
   }
   if (cursor.accept('describe')) return parseDescribe(cursor)
   if (cursor.accept('explain')) {
-    if (!['select', 'create', 'insert'].some((word) => cursor.isAt(word)))
+    if (!['select', 'create', 'insert'].some((word) => cursor.isAt(word))) {
       return { type: 'explain', subject: sourceName(cursor) }
+    }
     const { at } = cursor.next
     while (cursor.next.type !== 'end') cursor.take()
     return { type: 'explain', subject: withErrorOffset(at, () => parseStatement(cursor.query.slice(at))) }
@@ -209,8 +211,9 @@ function parseProperties(cursor: Cursor): Properties {
 
 function insert(cursor: Cursor): StatementBody {
   const name = sourceName(cursor)
-  if (cursor.isAt('with') || cursor.isAt('select'))
+  if (cursor.isAt('with') || cursor.isAt('select')) {
     return { type: 'insert select', name, properties: parseProperties(cursor), select: select(cursor) }
+  }
   const columns = cursor.accept('(')
     ? inBrackets(cursor, INSERT_EXAMPLE, () => cursor.identifier('a column', INSERT_EXAMPLE))
     : []

@@ -35,12 +35,15 @@ export function tokenize(query: string, maxTokens: number = Infinity): Token[] {
 function skip(query: string, from: number): number {
   for (let at = from; ; ) {
     SPACE.lastIndex = at
-    if (SPACE.test(query)) at = SPACE.lastIndex
-    else if (query.startsWith('/*', at)) {
+    if (SPACE.test(query)) {
+      at = SPACE.lastIndex
+    } else if (query.startsWith('/*', at)) {
       const end = query.indexOf('*/', at + 2)
       if (end < 0) throw new UnterminatedQuoteError('the comment is not closed', at)
       at = end + 2
-    } else return at
+    } else {
+      return at
+    }
   }
 }
 

@@ -48,7 +48,8 @@ function decimalType(cursor: Cursor): SqlType {
   const precision = cursor.number('the number of digits', 'decimal(10, 2)')
   const scale = cursor.accept(',') ? cursor.number('the digits after the point', 'decimal(10, 2)') : 0
   cursor.expect(')', 'decimal(10, 2)')
-  if ([precision, scale].every(Number.isInteger) && precision >= Math.max(1, scale) && precision <= MAX_PRECISION)
+  if ([precision, scale].every(Number.isInteger) && precision >= Math.max(1, scale) && precision <= MAX_PRECISION) {
     return decimal(precision, scale)
+  }
   throw new SqlError(`a decimal has 1 to ${MAX_PRECISION} digits, and at most that many after the point`, at)
 }

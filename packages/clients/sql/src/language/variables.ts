@@ -58,15 +58,18 @@ export class Variables {
     return text.replaceAll(/\$\{(\w+)\}/g, (whole, name: string) => {
       const value = this.#values.get(name.toUpperCase())
       if (value === undefined && type !== 'variable') return whole
-      if (value === undefined)
+      if (value === undefined) {
         throw new SqlError(`there is no variable ${name}. Write first: define ${name} = '...'`, at)
+      }
       this.#substitutedLength += value.length
-      if (this.#substitutedLength > MAX_SUBSTITUTED_LENGTH)
+      if (this.#substitutedLength > MAX_SUBSTITUTED_LENGTH) {
         throw new SqlError(`the variables of a script can add at most ${MAX_SUBSTITUTED_LENGTH} characters`, at)
+      }
       const quote = text[0]!
       if (type !== 'variable' && quote !== '`') return value.split(quote).join(quote + quote)
-      if (type !== 'variable' ? value.includes('`') : !SINGLE_TOKEN.test(value))
+      if (type !== 'variable' ? value.includes('`') : !SINGLE_TOKEN.test(value)) {
         throw new SqlError(`the value of ${name} is neither a name nor a number. For a string, write '${whole}'`, at)
+      }
       // Two minus signs would begin a comment.
       return type === 'variable' && value.startsWith('-') ? ` ${value}` : value
     })

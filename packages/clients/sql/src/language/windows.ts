@@ -35,8 +35,9 @@ export function window(cursor: Cursor): WindowClause {
     graceMs = duration(cursor, 'window tumbling (1 minute, grace 10 seconds)')
   }
   cursor.expect(')', EXAMPLE)
-  if (advanceMs > 0 && sizeMs / advanceMs > MAX_WINDOWS)
+  if (advanceMs > 0 && sizeMs / advanceMs > MAX_WINDOWS) {
     throw new SqlError(`a record can be in at most ${MAX_WINDOWS} windows. Increase "advance by"`, at)
+  }
   if (retentionMs !== null && retentionMs < sizeMs + graceMs) {
     const advice = 'Without "grace period", that is a day'
     throw new SqlError(`the retention must be at least the size of the window plus its grace. ${advice}`, at)

@@ -92,8 +92,9 @@ export function coerceArgument(kind: Kind, value: Value, expression: Expression,
 }
 
 function describeExpected(kind: Kind, { text }: Expression, functionName: string): string {
-  if (kind === 'array' || kind === 'bytes')
+  if (kind === 'array' || kind === 'bytes') {
     return `but ${functionName} needs ${kind === 'array' ? 'an array' : 'bytes'}`
+  }
   const advice = kind === 'map' ? '' : `. Write for example cast(${text} as ${kind === 'time' ? 'timestamp' : kind})`
   return `but ${functionName} needs a ${kind}${advice}`
 }

@@ -55,8 +55,9 @@ export function nullOnError<Input>(
       return withStepLimit(() => chargeFor(evaluate(input)), MAX_STEPS, onSteps)
     } catch (error) {
       // If an outer budget is exhausted, its owner handles the error.
-      if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget()))
+      if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget())) {
         throw error
+      }
       reportFailure(onProblem, text, error)
       return null
     }
@@ -90,8 +91,9 @@ export function isRowKey(expression: Expression): boolean {
 /** A canonical string that is equal for equivalent expressions. */
 export function identity(expression: Expression, scope: Scope): string {
   spend(1 + expression.text.length / 512)
-  if (expression.type === 'value')
+  if (expression.type === 'value') {
     return jsonText(expression.value) + (scope.hasExactIdentities ? ` ${typeText(expression.of)}` : '')
+  }
   if (expression.type === 'duration') return `${expression.ms} ms`
   if (expression.type === 'column') {
     try {

@@ -51,8 +51,9 @@ export function compileExpression<Input>(expression: Expression, resolver: Resol
     args: [first, span],
   } = expression
   if (name === 'now' && first === undefined) return { type: TIMESTAMP, evaluate: () => Time.ofMs(resolver.now()) }
-  if ((name === 'unix_timestamp' || name === 'unix_date') && first === undefined)
+  if ((name === 'unix_timestamp' || name === 'unix_date') && first === undefined) {
     return compileExpression({ ...expression, args: [{ ...expression, name: 'now' }] }, resolver)
+  }
   if ((name === '+' || name === '-') && span?.type === 'duration') {
     const ms: Expression = { ...span, type: 'value', of: ANY, value: name === '+' ? span.ms : -span.ms }
     return compileExpression({ ...expression, name: 'add time', args: [first!, ms] }, resolver)
@@ -120,7 +121,7 @@ function compileOperation<Input>(
   if (name === 'and' || name === 'or') return compileLogical(call, first, args[1]!)
   if (name === 'case') return compileCase(call, args)
   if (name === '->') return fieldOf(first, names[0]!, call.args[0]!.text)
-  if (name === 'cast')
+  if (name === 'cast') {
     return {
       type: call.to!,
       isSampled: false,
@@ -129,6 +130,7 @@ function compileOperation<Input>(
           cast(chargeFor(first.evaluate(input)), first.type, call.to!, isTyped && !isLegacy ? shortTextOf : textOf),
         ),
     }
+  }
   if (name !== 'struct') return compileCall(call, args, resolveFunction(call, args, isLegacy))
   const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
   return {
@@ -166,13 +168,15 @@ function compileCase<Input>(
 ): CompiledExpression<Input> {
   const results = parts.filter((_, at) => at % 2 === 1 || at === parts.length - 1)
   const type = commonType(results.map((one) => one.type))
-  if (type === null && !results.some((one) => one.isSampled))
+  if (type === null && !results.some((one) => one.isSampled)) {
     throw new SqlError('the results of "case" have different types. Convert them to one type with cast(... as ...)', at)
+  }
   return {
     type: type ?? ANY,
     evaluate: (input) => {
-      for (let at = 0; at + 1 < parts.length; at += 2)
+      for (let at = 0; at + 1 < parts.length; at += 2) {
         if (parts[at]!.evaluate(input) === true) return parts[at + 1]!.evaluate(input)
+      }
       return parts.length % 2 === 1 ? parts.at(-1)!.evaluate(input) : null
     },
   }
@@ -180,18 +184,21 @@ function compileCase<Input>(
 
 function checkName({ name, at }: CallExpression): void {
   if (name === 'lambda') throw new SqlError(`only ${LAMBDA_FUNCTIONS.join(', ')} take a lambda`, at)
-  if (name === 'stddev_samp')
+  if (name === 'stddev_samp') {
     throw new SqlError(
       'stddev_samp is not supported, because ksqlDB returns the variance for it. Use stddev_sample(x), or power(stddev_sample(x), 2) for the variance',
       at,
     )
-  if (name === 'explode')
+  }
+  if (name === 'explode') {
     throw new SqlError('explode can only be in the columns of a query over a stream without groups', at)
-  if (aggregateNames.includes(name))
+  }
+  if (aggregateNames.includes(name)) {
     throw new SqlError(
       `${name} cannot be in "where" or inside of another aggregate. To choose groups, use "having"`,
       at,
     )
+  }
   if (SPECIAL_FORMS.includes(name) || OPERATORS.includes(name) || functionNamed(name) !== undefined) return
   throw unknownFunctionError(name, at)
 }

@@ -26,8 +26,9 @@ export function fieldOf<Input>(
       at,
     )
   }
-  if (field === undefined && type.kind !== 'ANY' && !isSampled)
+  if (field === undefined && type.kind !== 'ANY' && !isSampled) {
     throw new SqlError(`${path} has the type ${typeText(type)}, and only a struct has fields`, at)
+  }
   const name = field?.name ?? text
   return {
     type: field?.type ?? ANY,

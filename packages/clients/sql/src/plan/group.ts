@@ -103,16 +103,18 @@ export class Grouping {
   #resolveGrouped(expression: Expression): CompiledExpression<Group> | undefined {
     const id = identity(expression, this.#context.scope)
     const by = this.#groupKeys.findIndex(({ identities }) => identities.includes(id))
-    if (by >= 0 && expression.type !== 'value')
+    if (by >= 0 && expression.type !== 'value') {
       return { ...this.#groupKeys[by]!, evaluate: ({ values }) => values[by]! }
+    }
     if (expression.type === 'column' && this.#inputKind === 'windows') {
       const { path, text } = expression
       const isQualified = path.length === 2 && this.#context.scope.sourceNamed(path[0]) >= 0
       return WINDOW_BOUNDS.get((isQualified ? path[1]! : text).toLowerCase())
     }
     if (expression.type !== 'call' || !aggregateNames.includes(expression.name)) return undefined
-    if (!this.#compiledAggregates.has(id))
+    if (!this.#compiledAggregates.has(id)) {
       this.#compiledAggregates.set(id, this.#compileAggregate(packArguments(expression)))
+    }
     this.#context.onAggregate?.(expression)
     return this.#compiledAggregates.get(id)
   }

@@ -65,10 +65,11 @@ export function newestRows(
 ): KTable<string, Row> {
   const options = { name: `${name}-table`, ...storeOptions(name, isVersioned) }
   const orTombstone = (row: Row): Row => (row.value === null ? null : row) as Row
-  if (!tracksMovedKeys)
+  if (!tracksMovedKeys) {
     return rows
       .map((_key, row): [string, Row] => [keyOf(row), orTombstone(row)], { name: `${name}-key` })
       .toTable(options)
+  }
   const byKey = rows.selectKey((_key, row) => keyOf(row), { name: `${name}-key` }).repartition({ name: options.name })
   const updates = isVersioned
     ? versionsByPrimaryKey(byKey, name, onProblem)
@@ -117,10 +118,11 @@ function indexedRows(
     separator,
     compare: (one: Row, other: Row) => one.partition - other.partition || one.offset - other.offset,
     onVisit: (count: number): void => {
-      if (count > MAX_ROWS_PER_JOIN_KEY)
+      if (count > MAX_ROWS_PER_JOIN_KEY) {
         throw new SqlError(
           `more than ${MAX_ROWS_PER_JOIN_KEY} rows of the table have had the same join key. Join a table that has it as its primary key`,
         )
+      }
     },
   }
   // Rows without a primary key share one history, because none of them is ever removed.

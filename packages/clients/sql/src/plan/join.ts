@@ -91,8 +91,9 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
         : left[method as 'outerJoin'](right, joiner, joinWindows(beforeMs, afterMs, graceMs, context), options)
     return { relation: { stream }, keys: [key] }
   }
-  if (source.kind === 'stream' && isTyped(source))
+  if (source.kind === 'stream' && isTyped(source)) {
     refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
+  }
   if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
   const table = lookupTable(read(at), rightKey, name, { isTable: source.kind === 'table', isOnKey }, context)
   const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, at, context))
@@ -148,11 +149,12 @@ function compileSides(join: Join, at: number, keys: readonly KeyPart[], context:
     return { ...typed, evaluate, text, expression, identity: identity(expression, scope) }
   }) as [Side & KeyPart & { expression: Expression }, Side & KeyPart & { expression: Expression }]
   const type = commonType([leftSide.type, rightSide.type])
-  if (type === null && !leftSide.isSampled && !rightSide.isSampled)
+  if (type === null && !leftSide.isSampled && !rightSide.isSampled) {
     throw new SqlError(
       `"on" compares ${typeText(leftSide.type)} with ${typeText(rightSide.type)}. Cast one side`,
       join.on.at,
     )
+  }
   const old = keys.length === 1 && keys[0]!.identities.includes(leftSide.identity) ? keys[0]! : null
   const columns = [leftSide, rightSide].filter(({ expression }) => expression.type === 'column')
   // As in ksqlDB, a synthetic key column is added if no column always holds the key.

@@ -36,8 +36,9 @@ export function compileLambdaCall<Input>(
   if (args.length !== (name === 'reduce' || (name === 'transform' && isMap) ? 3 : 2)) throw usageError
   const item = isMap ? [STRING, itemOf(collection.type)] : [itemOf(collection.type)]
   const lambda = (expression: Expression, types: readonly SqlType[]): Lambda<Input> => {
-    if (expression.type !== 'call' || expression.name !== 'lambda' || expression.names!.length !== types.length)
+    if (expression.type !== 'call' || expression.name !== 'lambda' || expression.names!.length !== types.length) {
       throw usageError
+    }
     return bindLambda(expression, types, resolver, compile, collection.isSampled)
   }
   /** `use` receives the lambda arguments of each item. */
@@ -72,10 +73,11 @@ export function compileLambdaCall<Input>(
     )
   }
   const lambdas = args.slice(1).map((one) => lambda(one, item))
-  if (name === 'filter')
+  if (name === 'filter') {
     return compileOverItems(collection.type, (input, items) =>
       collect(items.filter((one) => lambdas[0]!.run(input, one) === true)),
     )
+  }
   const type: SqlType = isMap
     ? { kind: 'MAP', key: lambdas[0]!.type, item: lambdas[1]!.type }
     : arrayOf(lambdas[0]!.type)

@@ -93,8 +93,9 @@ it('selects the newest rows although the timestamps of other keys are out of ord
     'select step, count(*) from moved group by step',
     'select o.code, step from orders o join moved i on o.code = i.code',
     'select o.code, step from orders o join moved i on o.item = i.id',
-  ])
+  ]) {
     expect(await rowsOf(select), select).toEqual(await rowsOf(select.replace('moved', 'unmoved')))
+  }
 })
 
 it.each(['o.item = i.id', 'o.code = i.code'])(

@@ -48,13 +48,14 @@ it.each([
 ])('uses the newest row of a key that has changed partition: %s', { timeout: 60_000 }, async (select, total) => {
   const script = await setUp()
   await script.run(`create table result as ${select}`)
-  for (const query of [select, 'select * from result'])
+  for (const query of [select, 'select * from result']) {
     expect
       .soft(
         (await script.run(query)).reduce((sum, row) => sum + Number(row['PRICE']), 0),
         query,
       )
       .toBe(total)
+  }
 })
 
 it.each([
@@ -66,13 +67,14 @@ it.each([
   const script = await setUp()
   const select = `select o.item, o.code, price from orders o join items i on ${on} emit changes`
   await script.run(`set 'ottla.table.join' = '${mode}'; create stream result as ${select}`)
-  for (const query of [select, 'select * from result'])
+  for (const query of [select, 'select * from result']) {
     expect
       .soft(
         (await script.run(query)).reduce((sum, row) => sum + Number(row['PRICE']), 0),
         query,
       )
       .toBe(total)
+  }
 })
 
 it('forgets a deleted key after a day, unless it was inserted again', () => {

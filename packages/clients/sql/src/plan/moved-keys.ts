@@ -41,8 +41,9 @@ export function withoutSuperseded<V>(
     const owners = new KeyOwners(context.getStateStore(store), () => context.currentSystemTimeMs())
     return ({ key, value }) => {
       const { origin, isDeletion } = describe(value)
-      if (key === null || origin === null || owners.accept(key, origin, isDeletion))
+      if (key === null || origin === null || owners.accept(key, origin, isDeletion)) {
         return context.forward({ key, value })
+      }
       onProblem("a table's key occurs in several partitions, so the one with its newest timestamp applies")
     }
   }

@@ -32,8 +32,9 @@ export function operator<Input>(
 ): CompiledExpression<Input> {
   const [left, right] = args as [CompiledExpression<Input>, CompiledExpression<Input>]
   if (Object.hasOwn(COMPARISONS, call.name)) return comparison(call, left, args.slice(1))
-  if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING'))
+  if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING')) {
     return compileCall(call, args, CONCAT)
+  }
   const { type, run } = operation(call.name as Operator, left.type, right.type)
   return compileCall(call, args, define(['number', 'number'], type, run))
 }

@@ -20,12 +20,14 @@ function keyEncoder(source: Source): ((key: string) => Buffer) | undefined {
   const { format, isUnwrapped } = source.key
   if (format === 'AUTO') return (key) => Buffer.from(key)
   const [column, ...others] = keyColumns(source)
-  if (column === undefined || others.length > 0 || !['STRING', 'INTEGER', 'BIGINT'].includes(column.type.kind))
+  if (column === undefined || others.length > 0 || !['STRING', 'INTEGER', 'BIGINT'].includes(column.type.kind)) {
     return undefined
+  }
   const { type } = column
   if (format === 'KAFKA') return (key) => toKafka(type.kind === 'INTEGER' ? Number(key) : key, type)
-  if (format === 'JSON' && isUnwrapped === true)
+  if (format === 'JSON' && isUnwrapped === true) {
     return (key) => Buffer.from(type.kind === 'STRING' ? JSON.stringify(key) : key)
+  }
   return undefined
 }
 

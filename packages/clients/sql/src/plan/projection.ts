@@ -96,10 +96,11 @@ export function projection<Input>(
   }
   type ColumnWriter = (row: Record<string, Value>, input: Input, key: readonly Value[]) => void
   const writers = parts.flatMap(({ columns, fields }): ColumnWriter | ColumnWriter[] => {
-    if (fields !== undefined)
+    if (fields !== undefined) {
       return (row, input) => {
         for (const [name, value] of Object.entries(chargeFor(fields(input)))) setColumn(row, name, value)
       }
+    }
     return columns.map((column): ColumnWriter => {
       const evaluate = valueOf(column)
       return (row, input, key) => setColumn(row, column.name, evaluate(input, key))
@@ -144,8 +145,9 @@ function columnNamer(context: Context): (item: SelectItem) => string {
 
 /** The name of a column or a field. Other expressions have none. */
 export function implicitName(expression: Expression, { scope }: Context): string | null {
-  if (expression.type === 'call' && expression.name === '->')
+  if (expression.type === 'call' && expression.name === '->') {
     return scope.isTyped ? declaredName(expression.names![0]!) : expression.names![0]!.text
+  }
   if (expression.type !== 'column') return null
   if (identity(expression, scope).startsWith('column ')) return scope.nameOf(expression)
   return scope.isTyped || isRowKey(expression) ? expression.text.toUpperCase() : expression.text
@@ -154,8 +156,9 @@ export function implicitName(expression: Expression, { scope }: Context): string
 function checkNames(columns: readonly SelectedColumn<never>[]): void {
   const names = new Set<string>()
   for (const { name, text, at } of columns) {
-    if (names.has(name))
+    if (names.has(name)) {
       throw new SqlError(`two columns are called ${name}. Give this one another name: ${text} as other`, at)
+    }
     names.add(name)
   }
 }
@@ -185,8 +188,9 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
     const columnNames = columns
       .toSorted((one, other) => Number(other.role === 'key') - Number(one.role === 'key'))
       .map(({ name }) => name)
-    if (window !== null && isTyped({ key }))
+    if (window !== null && isTyped({ key })) {
       columnNames.splice(columns.filter(({ role }) => role === 'key').length, 0, 'WINDOWSTART', 'WINDOWEND')
+    }
     return (columnNames.length === 0 ? ['_value'] : columnNames).map((name) => {
       const isDuplicate = scope.sources.some(
         (one, other) => other < sourceIndex && one.columns.some((column) => column.name === name),
@@ -213,8 +217,9 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
         text: key.name,
       },
   )
-  if (scope.sources.length > 1)
+  if (scope.sources.length > 1) {
     return { columns: first[0]?.name === ROW_KEY ? [...new Set([...first, ...columns])] : columns }
+  }
   // After `partition by`, the former key columns follow the value columns.
   const keyCount = keyColumns(scope.sources[0]!).length
   return { columns: [...new Set([...first, ...columns.slice(keyCount), ...columns])] }
@@ -226,8 +231,9 @@ function allFields(rows: Rows, sourceIndexes: readonly number[], sources: Contex
   for (const at of sourceIndexes) {
     const row = rows[at]
     const fields = row ? (isObject(row.value) ? row.value : { _value: row.value }) : {}
-    for (const [name, value] of Object.entries(fields))
+    for (const [name, value] of Object.entries(fields)) {
       all.set(all.has(name) ? `${sources[at]!.alias}.${name}` : name, value)
+    }
   }
   return Object.fromEntries(all)
 }

@@ -134,8 +134,9 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   }
   const isByValues = select.joins.length > 0 && (scope.isTyped || joinsOnSourceKey(select, scope))
   let relation = firstRelation(base, isByValues ? 'values' : 'bytes')
-  if ('stream' in relation)
+  if ('stream' in relation) {
     relation = { stream: relation.stream.filter((_key, [row]) => row!.value !== null, { name: 'has-value' }) }
+  }
   const joined = select.joins.reduce<KeyedRelation>((left, join, at) => planJoin(left, join, at + 1, base), {
     relation,
     keys: keysOf(0, scope),
@@ -188,8 +189,9 @@ function planStateless(select: Select, keys: readonly KeyPart[], context: Contex
     ]
     if (kind === 'table' && row.id === null && context.scope.isTyped) return []
     // As in ksqlDB, a tombstone passes through a declared stream, unless there is a "where".
-    if (row.value === null && kind === 'stream' && context.scope.isTyped)
+    if (row.value === null && kind === 'stream' && context.scope.isTyped) {
       return select.where === null ? tombstone() : []
+    }
     if ((row.value === null && kind === 'table') || !passesWhere([row])) return kind === 'table' ? tombstone() : []
     return resultsOf([row]).map((result) => ({ ...result, ...keyFields }))
   }
@@ -199,8 +201,9 @@ function planStateless(select: Select, keys: readonly KeyPart[], context: Contex
     return [isStored ? keyText(Buffer.from(result.id ?? '', 'latin1')) : (result.id ?? ''), result]
   }
   const project = (row: Row): [string, Result][] => resultsFor(row).map(keyFor)
-  if (isStored)
+  if (isStored) {
     return { ...columns, ...materialize(partitionedChanges(project, context)), partitioner: context.sourcePartitioner }
+  }
   return { ...columns, results: context.read(0).flatMap((_key, row) => project(row), { name: 'select' }), stored: null }
 }
 
@@ -304,13 +307,15 @@ export function hasGroups({ items, groupBy, having, window }: Select): boolean {
 
 function checkClauses(select: Select, kind: SourceKind, lifetime: PlanOptions['lifetime']): void {
   const { emit, window, partitionBy, orderBy } = select
-  if (emit === 'final' && window === null)
+  if (emit === 'final' && window === null) {
     throw new SqlError('"emit final" needs a window, for example: window tumbling (1 minute)')
-  if (kind === 'table' && partitionBy.length > 0)
+  }
+  if (kind === 'table' && partitionBy.length > 0) {
     throw new SqlError(
       '"partition by" is for streams. The key of a table is that of its source, or its "group by"',
       partitionBy[0]!.at,
     )
+  }
   if (kind === 'stream' && orderBy.length > 0 && lifetime !== 'ends') {
     const advice = 'Or leave out "emit changes" to sort the existing rows'
     throw new SqlError(`a stream is unbounded, so "order by" needs "group by". ${advice}`, orderBy[0]!.expression.at)

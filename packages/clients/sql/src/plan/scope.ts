@@ -150,16 +150,18 @@ export class Scope {
   }
 
   #unknownColumnError(candidates: readonly number[], name: string, column: ColumnExpression): SqlError {
-    if (column.isQuoted && column.path.length === 1)
+    if (column.isQuoted && column.path.length === 1) {
       return new SqlError(
         `unknown column "${name}". If it is a string, write it in single quotes: '${name}'`,
         column.at,
       )
-    if (/^rowkey_\d+$/i.test(name))
+    }
+    if (/^rowkey_\d+$/i.test(name)) {
       return new SqlError(
         `unknown column \`${name}\`. The synthetic key of a join is always called ROWKEY. Write ROWKEY as ${name}`,
         column.at,
       )
+    }
     const sources = candidates.map((at) => this.sources[at]!)
     const columnLists = sources.map(({ alias, name, columns }) => {
       return `${sources.length > 1 ? alias : name} has: ${columns.map((one) => one.name).join(', ')}`

@@ -48,8 +48,9 @@ async function join(updates: readonly Row[], isOnKey: boolean) {
   localRows(builder, 0).join(table, ({ id, time }, row) => matches.push(`${id}@${time}: ${row.offset}`))
   const topology = new LocalTopology(builder.build())
   for (const row of updates) await topology.process(1, row)
-  for (const time of TIMES)
+  for (const time of TIMES) {
     for (const id of CODES) await topology.process(0, { id, key: [id], value: {}, time, partition: 0, offset: 0 })
+  }
   return { problems, matches }
 }
 

@@ -117,15 +117,17 @@ export function versionsByPrimaryKey(
       if (!needsHistories) return context.forward({ key, value: row })
       if (others.length >= MAX_OTHER_HISTORIES || !areSequential([after, ...others])) onProblem(AMBIGUOUS_ORDER)
       const deleteUnlessRevoked = (history: History, timestamp: number): void => {
-        if (!rowTimesAfter(history, others).some((time) => time <= timestamp))
+        if (!rowTimesAfter(history, others).some((time) => time <= timestamp)) {
           context.forward({ key, value: { ...row, value: null }, timestamp })
+        }
       }
       if (row.value === null) return deleteUnlessRevoked(after, row.time)
       if (rowTimesAfter(after, others).includes(row.time)) return
       context.forward({ key, value: row })
       // Storing the row revokes the newer deletions, which therefore have to be repeated.
-      for (const other of others)
+      for (const other of others) {
         if (other.deletedAt !== null && isNewer(other.newest, after.newest)) deleteUnlessRevoked(other, other.deletedAt)
+      }
     }
   }
   return rows.processValues(versions, { name: `${name}-histories`, stores: [store], value: typedJson as Serde<Row> })
@@ -156,8 +158,9 @@ export function versionsByJoinKey(
       const { id, partition, time } = row
       const key = row.value === null ? null : keyOf(row)
       const end = (history: History, timestamp: number): void => {
-        if (history.joinKey !== null && timestamp < (history.deletedAt ?? Infinity))
+        if (history.joinKey !== null && timestamp < (history.deletedAt ?? Infinity)) {
           context.forward({ key: history.joinKey, value: [`${partitionOf(history)}/${id}`, null], timestamp })
+        }
       }
       if (key !== null) context.forward({ key, value: [`${partition}/${id}`, row] })
       if (id === null) return

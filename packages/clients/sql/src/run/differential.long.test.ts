@@ -36,8 +36,9 @@ const normalize = (rows: readonly unknown[][]): string[] =>
 function batchResult(events: readonly Event[], sql: string): string[] {
   using database = new DatabaseSync(':memory:')
   for (const topic of TOPICS) database.exec(`create table ${topic} (id int, item int, amount int, ts int)`)
-  for (const { topic, id, item, amount, ts } of events)
+  for (const { topic, id, item, amount, ts } of events) {
     database.exec(`insert into ${topic} values (${id}, ${item}, ${amount}, ${ts})`)
+  }
   const statement = database.prepare(sql)
   statement.setReturnArrays(true)
   return normalize(statement.all() as unknown as unknown[][])
@@ -46,8 +47,9 @@ function batchResult(events: readonly Event[], sql: string): string[] {
 async function sinkResult(kafka: Kafka, { name, kind, streaming }: QueryPair): Promise<string[]> {
   let records = await recordsOf(kafka, name.toUpperCase())
   // A final result must be written only once, so only changes are compacted.
-  if (kind === 'table' && streaming.endsWith('changes'))
+  if (kind === 'table' && streaming.endsWith('changes')) {
     records = [...new Map(records.map((record) => [record.key!.toString('hex'), record])).values()]
+  }
   const rows = records.filter(({ value }) => value !== null)
   return normalize(
     rows.map(({ key, value }) => [
@@ -61,7 +63,7 @@ async function produce(kafka: Kafka, events: readonly Event[]): Promise<void> {
   await using producer = kafka.producer()
   for (const topic of TOPICS) {
     const records = events.filter((event) => event.topic === topic)
-    if (records.length > 0)
+    if (records.length > 0) {
       await producer.sendBatch(
         topic,
         records.map((event) => ({
@@ -70,6 +72,7 @@ async function produce(kafka: Kafka, events: readonly Event[]): Promise<void> {
           value: topic === 'stock' && event.amount === 0 ? null : JSON.stringify(event),
         })),
       )
+    }
   }
 }
 
@@ -101,8 +104,9 @@ async function createQueries(pairs: readonly QueryPair[], environment: Environme
   const script =
     DECLARATIONS + pairs.map(({ kind, name, streaming }) => `create ${kind} ${name} as ${streaming};`).join('')
   let catalog = Catalog.EMPTY
-  for (const statement of parseScript(script))
+  for (const statement of parseScript(script)) {
     catalog = catalog.with((await commandOf(statement as Change, catalog, environment))!)
+  }
   return [...catalog.queries.values()]
 }
 

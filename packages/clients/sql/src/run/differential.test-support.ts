@@ -38,15 +38,16 @@ export function generateEvents(seed: number, partitions: number): Event[] {
     const topic = random.pick(['orders', 'orders', 'payments', 'prices'] as const)
     const values = { topic, item: random.below(ITEMS), amount: random.below(100) }
     // A price applies only to orders that are written after it, so that a live query can know it.
-    if (topic === 'prices')
+    if (topic === 'prices') {
       events.push({ ...values, id: values.item, partition: values.item % partitions, ts: nowMs + id + 1 })
-    else
+    } else {
       events.push({
         ...values,
         id,
         partition: random.below(partitions),
         ts: nowMs - random.below(GRACE_MINUTES + 1) * MINUTE_MS,
       })
+    }
   }
   // Stock rows change their foreign key, and only some of their keys have a price. The amount 0 deletes a row.
   for (let update = 0; update < 150; update++) {
@@ -54,9 +55,11 @@ export function generateEvents(seed: number, partitions: number): Event[] {
     const row = { id, item: random.below(ITEMS + 3), amount: random.below(10), ts: START_MS + update }
     events.splice(update * 7, 0, { ...row, topic: 'stock', partition: id % partitions })
   }
-  for (let partition = 0; partition < partitions; partition++)
-    for (const topic of ['orders', 'payments'] as const)
+  for (let partition = 0; partition < partitions; partition++) {
+    for (const topic of ['orders', 'payments'] as const) {
       events.push({ topic, partition, id: -1, item: -1, amount: 0, ts: END_MS })
+    }
+  }
   return events
 }
 

@@ -51,8 +51,9 @@ export function withSetting(
   { name, value }: Pick<Extract<Statement, { type: 'set' }>, 'name' | 'value'>,
 ): Environment {
   const key = name.toLowerCase().replace(/^ksql\.streams\./, '')
-  if (!Object.hasOwn(SETTINGS, key))
+  if (!Object.hasOwn(SETTINGS, key)) {
     throw new SqlError(`the setting '${name}' is not supported. There are: ${Object.keys(SETTINGS).join(', ')}`)
+  }
   return { ...environment, ...SETTINGS[key]!(name, value) }
 }
 

@@ -31,8 +31,9 @@ export async function resolveInputs(
 ): Promise<Inputs> {
   const names = [from, ...joins.map(({ source }) => source)]
   const known = names.map(({ name }) => catalog.source(name) ?? undeclaredSource(name.text, []))
-  for (const [at, { name }] of names.entries())
+  for (const [at, { name }] of names.entries()) {
     if (known[at]!.conflicts?.includes(name.text) === true) throw ambiguousName(name.text, known[at]!)
+  }
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
   for (const [at, source] of known.entries()) {
     const bounds = await boundsOf(environment.kafka, source.topic)

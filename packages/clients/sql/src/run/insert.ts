@@ -35,10 +35,11 @@ export async function insertValues(
   const evaluate = (): JsonObject => {
     const targets = columns.map((column) => resolveColumn(sink, column.text, column.at))
     if (targets.length === 0) targets.push(...writableColumns)
-    if (targets.length !== values.length || new Set(targets).size < targets.length)
+    if (targets.length !== values.length || new Set(targets).size < targets.length) {
       throw new SqlError(
         `"values" needs one value for each of ${[...new Set(targets)].map((one) => one.name).join(', ')}`,
       )
+    }
     return Object.fromEntries(
       targets.map(({ name, type }, at): [string, Value] => [
         name,

@@ -19,13 +19,14 @@ export async function queryReader(
   const { onMask, unmask } = environment
   const decoder = decoderFor(environment)
   // The process may hold KMS credentials that its user does not.
-  if (unmask !== true)
+  if (unmask !== true) {
     return new RecordReader(decoder, select, {
       keepsCiphertext: true,
       ...lookupsFor(environment),
       masks: await masksFor(environment),
       onMask,
     })
+  }
   const { clock } = environment.kafka.engine.world
   let expiresAtMs = -Infinity
   const authorize = async (): Promise<void> => {

@@ -34,8 +34,9 @@ export class RunningQuery {
     options: StreamsOptions = {},
   ): Promise<RunningQuery> {
     const catalog = environment.currentCatalog?.()
-    if (catalog !== undefined && query.joinsCurrentRows !== true)
+    if (catalog !== undefined && query.joinsCurrentRows !== true) {
       await reportUnstableHistories(query.sources, catalog, environment)
+    }
     return new RunningQuery(query, environment, await topologyOf(query, environment), options)
   }
 
@@ -78,10 +79,11 @@ export class RunningQuery {
       await this.streams.run().finally(() => this.#ended.abort())
     } catch (error) {
       await this.close()
-      if (error instanceof StreamsError && error.code === 'PARTITION_COUNT_MISMATCH')
+      if (error instanceof StreamsError && error.code === 'PARTITION_COUNT_MISMATCH') {
         throw new SqlError(
           `the partition count of a source has changed, so the state no longer fits it. To recompute the results, terminate ${this.query.id} and create the query again`,
         )
+      }
       throw error instanceof ProcessingError && error.cause instanceof SqlError
         ? new SqlError(`${this.query.id}: ${error.message}`)
         : error
@@ -156,8 +158,9 @@ export async function deleteTopic(source: Source, { kafka, registry }: Environme
   await kafka.admin().topics.delete([source.topic])
   for (const part of ['key', 'value'] as const) {
     const subject = `${source.topic}-${part}`
-    if (SCHEMA_TYPES[source[part].format] !== undefined && (await registry.latestVersion(subject)) !== null)
+    if (SCHEMA_TYPES[source[part].format] !== undefined && (await registry.latestVersion(subject)) !== null) {
       await registry.call('DELETE', `/subjects/${encodeURIComponent(subject)}`)
+    }
   }
 }
 

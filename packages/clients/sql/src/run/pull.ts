@@ -39,8 +39,9 @@ export async function pull(
     select.emit !== null ||
     select.joins.length > 0 ||
     mentionsColumn(select, RECORD_PSEUDO_COLUMNS)
-  )
+  ) {
     return null
+  }
   const now = (): number => environment.kafka.engine.world.clock.now()
   const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, lifetime: 'ends' } as const
   let steps = 0
@@ -54,10 +55,13 @@ export async function pull(
   const choices = keyColumns(sink).map((column) => allowedValues(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
   const reader = await queryReader(select, [sink.topic], { ...environment, onMask: undefined })
-  for (const part of ['key', 'value'] as const) if (await reader.isMasked(sink.topic, null, {}, part)) return null
+  for (const part of ['key', 'value'] as const) {
+    if (await reader.isMasked(sink.topic, null, {}, part)) return null
+  }
   if (await hasRules(sink, environment)) return null
-  if (choices.reduce((count, values) => count * values!.length, 1) > MAX_KEYS)
+  if (choices.reduce((count, values) => count * values!.length, 1) > MAX_KEYS) {
     throw new SqlError(`a pull query has at most ${MAX_KEYS} keys`)
+  }
   const keys = choices.reduce<Value[][]>(
     (all, values) => all.flatMap((key) => values!.map((value) => [...key, value])),
     [[]],

@@ -228,12 +228,13 @@ export class Query implements ResultMetadata {
     await this.#readHistory(distinct(histories.flat()), streamedSources, view, readOptions)
     if (this.#isLimitReached || signal.aborted) return
     // A batch has no more records, whereas the newest windows of a stream are still open.
-    if (this.ends && this.#times !== null)
+    if (this.ends && this.#times !== null) {
       await this.#advanceWatermark(
         this.select.emit === null ? Number.MAX_SAFE_INTEGER : this.#times.newest,
         view,
         false,
       )
+    }
     await view.caughtUp(this.#progress)
     if (this.ends) return
     const requiresSameLog = this.kind !== 'stream'
@@ -255,17 +256,20 @@ export class Query implements ResultMetadata {
 
   /** Returns up to `maxRows` rows of `table`. Old windows no longer change, so a live view needs the latest ones. */
   snapshot(maxRows: number): TableSnapshot {
-    if (this.#isChronological)
+    if (this.#isChronological) {
       return { rows: this.#rows.rowsByWindow().slice(-maxRows), total: this.#rows.size, part: 'latest' }
+    }
     const rows = this.#rows.rows()
     return { rows: rows.slice(0, maxRows), total: rows.length, part: 'first' }
   }
 
   #trackMovedKeys(): void {
     const { sources, bounds } = this.#inputs
-    for (const [at, source] of sources.entries())
-      if (source.kind === 'table')
+    for (const [at, source] of sources.entries()) {
+      if (source.kind === 'table') {
         this.#superseded.set(at, new SupersededRecords(source, bounds[at]!.ends.length, this.#environment.onProblem))
+      }
+    }
   }
 
   /** Processes existing records, in timestamp order unless each result depends on a single one of them. */
@@ -278,8 +282,9 @@ export class Query implements ResultMetadata {
     if (this.#isLimitReached) return
     const { kafka } = this.#environment
     const process = (records: readonly ConsumerRecord[]) => this.#process(records, sourceIndexes, view, false)
-    if (this.kind === 'stream' && this.table === null && sourceIndexes.every((at) => at === 0))
+    if (this.kind === 'stream' && this.table === null && sourceIndexes.every((at) => at === 0)) {
       return await readRanges(kafka, ranges, process, options)
+    }
     const merger = new TimestampMerger(ranges)
     this.#merger = merger
     await readRanges(kafka, ranges, (records) => process(merger.add(records)), {
@@ -329,8 +334,9 @@ export class Query implements ResultMetadata {
   async #checkWriters(catalog: Catalog | undefined): Promise<void> {
     if (this.#times === null || catalog === undefined || catalog === this.#checkedCatalog) return
     this.#checkedCatalog = catalog
-    for (const { topic } of this.#inputs.sources)
+    for (const { topic } of this.#inputs.sources) {
       if (await isInterleaved(topic, catalog, this.#environment.kafka)) this.#times.markInterleaved()
+    }
   }
 
   /** Emits the results that `time` makes final. */
@@ -364,9 +370,11 @@ export class Query implements ResultMetadata {
 
   #collectResult(key: string, result: Result): void {
     if (this.kind === 'stream' && result.row === null) return
-    if (this.table !== null && this.kind === 'table') this.#latestResults.set(key, result)
-    else if (this.table !== null) this.#results.push(result)
-    else if (!this.#isLimitReached) {
+    if (this.table !== null && this.kind === 'table') {
+      this.#latestResults.set(key, result)
+    } else if (this.table !== null) {
+      this.#results.push(result)
+    } else if (!this.#isLimitReached) {
       const row = this.kind === 'table' ? this.#rows.change(key, result) : result.row
       if (row !== null) this.#changes.push(row)
     }
@@ -407,8 +415,9 @@ export class Query implements ResultMetadata {
         if (pending !== undefined) await pending
       }
     }
-    if (this.#times !== null && this.#dropsLateRecords)
+    if (this.#times !== null && this.#dropsLateRecords) {
       await this.#advanceWatermark(this.ends ? this.#times.historyWatermark : this.#times.watermark, view, isCaughtUp)
+    }
     await this.#emit(view, isCaughtUp)
     this.#inputBytes = 0
     this.#reportMemory()

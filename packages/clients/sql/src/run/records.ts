@@ -213,8 +213,9 @@ export class RecordReader {
     message: string,
   ): Promise<SqlError> {
     if (readFailureCause(error) !== 'record') return new SqlError(message)
-    if (error.code === 'FOREIGN_SCHEMA' && (await this.#ownSchema(source, payload)) !== null)
+    if (error.code === 'FOREIGN_SCHEMA' && (await this.#ownSchema(source, payload)) !== null) {
       return new SqlError(message)
+    }
     const own = this.#options.keepsCiphertext === false ? null : await this.#ownSchema(source, payload)
     if (enabledRules(own?.ruleSet, 'encodingRules').length === 0) return new BadRecord(message)
     return new SqlError(`the whole ${source.part} is encrypted, and only a "select" with --unmask decrypts it`)

@@ -35,7 +35,9 @@ export async function authorizeSchema(name: SchemaName, registry: RegistryClient
   try {
     if (await access.mayReadAll()) return
     // These come next, because not every registry or login can list the subjects of a schema.
-    for (const subject of access.ownSubjects) if (await registry.hasVersion(subject, name).catch(falseIfDenied)) return
+    for (const subject of access.ownSubjects) {
+      if (await registry.hasVersion(subject, name).catch(falseIfDenied)) return
+    }
     if (await access.mayReadAny(await subjectsOf(name, registry))) return
   } catch (error) {
     if (isDenied(error)) throw error

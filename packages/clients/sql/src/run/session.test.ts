@@ -108,8 +108,9 @@ it('deletes a row of a table only if it was there, and finds rows by their key i
     [2000, 1, 6],
     [3_600_000, 1, -6],
     [3000, 2, 20],
-  ])
+  ]) {
     await script.run(`insert into moves (rowtime, account, amount) values (${time}, ${account}, ${amount})`)
+  }
   expect((await stored('RICH')).toSorted((one, other) => (String(one) < String(other) ? -1 : 1))).toEqual([
     ['00000001', undefined],
     ['00000001', '{"TOTAL":1}'],
@@ -146,10 +147,12 @@ it('joins streams and foreign keys, in a query and in a persistent one', options
     ${declare('table p (id int primary key, other int)', 'p')} ${declare('table q (id int primary key, name string)', 'q')}
     insert into a values (1, 10); insert into b values (1, 20); insert into p values (1, 7); insert into q values (7, 'seven');
     create stream ab as ${streams}; create table pq as ${tables}`)
-  for (const query of [streams, 'select * from ab'])
+  for (const query of [streams, 'select * from ab']) {
     expect(await script.run(query)).toEqual([{ A_ID: 1, X: 10, Y: 20 }])
-  for (const query of [tables, 'select * from pq'])
+  }
+  for (const query of [tables, 'select * from pq']) {
     expect(await script.run(query)).toEqual([{ P_ID: 1, NAME: 'seven' }])
+  }
 })
 
 it('shows, describes, explains, terminates and drops', options, async () => {
@@ -170,8 +173,9 @@ it('shows, describes, explains, terminates and drops', options, async () => {
     'explain csas_twice_3',
     'explain select * from src',
     'explain create stream x as select * from src',
-  ])
+  ]) {
     expect(await script.run(question)).toEqual(columns)
+  }
   expect(await script.run('describe `src`')).toEqual([{ name: 'N', type: 'DECIMAL', role: 'value' }])
 
   await expect(script.run('drop stream dst')).rejects.toThrow('terminate INSERTQUERY_2')
@@ -192,8 +196,9 @@ it('gets the same catalog and topologies from stored commands, without the regis
     create stream same with (kafka_topic = 'numbers', value_format = 'avro');
     create table counts as select n, count(*) from same group by n;
     create table others as select n, count(*) from plain group by n`)
-  for (const statement of statements)
+  for (const statement of statements) {
     commands.push((await commandOf(statement as Change, Catalog.of(commands), environment))!)
+  }
   const [catalog, again] = [Catalog.of(commands), Catalog.of(JSON.parse(JSON.stringify(commands)) as Command[])]
   expect(again).toStrictEqual(catalog)
   for (const query of again.queries.values()) {

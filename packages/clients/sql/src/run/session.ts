@@ -92,8 +92,9 @@ export class Session {
 
   async #changeCatalog(statement: Change): Promise<Command | null> {
     const [before, environment] = [this.#catalog, this.#environment]
-    if (statement.type === 'drop' && before.source(statement.name) === undefined)
+    if (statement.type === 'drop' && before.source(statement.name) === undefined) {
       return await this.#dropFromEarlierSession(statement)
+    }
     const command = await commandOf(statement, before, environment, (draft) => this.#refuseReplacement(draft))
     if (command === null) return null
     this.#catalog = before.with(command)
@@ -103,8 +104,9 @@ export class Session {
       await running.close()
       await cleanUp(environment.kafka, running.query.applicationId)
     }
-    if (command.type === 'drop' && command.deletesTopic)
+    if (command.type === 'drop' && command.deletesTopic) {
       await deleteTopic(before.sources.get(command.name)!, environment)
+    }
     if ('query' in command && command.query !== null) {
       const running = await RunningQuery.open(command.query, environment, this.#options)
       this.#running.set(command.query.id, running)

@@ -5,8 +5,12 @@ export function sizeOf(value: unknown): number {
   if (typeof value === 'string') return OBJECT_BYTES + value.length
   if (typeof value !== 'object' || value === null) return 8
   let bytes = OBJECT_BYTES
-  if (Array.isArray(value)) for (const item of value) bytes += sizeOf(item)
-  else if (Buffer.isBuffer(value)) bytes += value.length
-  else for (const name in value) bytes += sizeOf(value[name as keyof object])
+  if (Array.isArray(value)) {
+    for (const item of value) bytes += sizeOf(item)
+  } else if (Buffer.isBuffer(value)) {
+    bytes += value.length
+  } else {
+    for (const name in value) bytes += sizeOf(value[name as keyof object])
+  }
   return bytes
 }

@@ -14,8 +14,9 @@ const MAX_FETCH_BYTES = 1024 * 1024
 /** Keys, values and headers are views of a fetched or decompressed buffer, and keep all of it in memory. */
 function retainedBytes(records: readonly ConsumerRecord[]): number {
   const buffers = new Set<ArrayBufferLike | undefined>()
-  for (const { key, value, headers } of records)
+  for (const { key, value, headers } of records) {
     buffers.add((value ?? key ?? Object.values(headers).flat().find(Boolean))?.buffer)
+  }
   let bytes = 0
   for (const buffer of buffers) bytes += buffer?.byteLength ?? 0
   return Math.max(bytes, sizeOfRecords(records) - records.length * RECORD_OVERHEAD_BYTES)
@@ -102,8 +103,9 @@ export class TimestampMerger {
   }
 
   #allPartitionsReady(): boolean {
-    for (const { isFullyFetched, batches } of this.#queues.values())
+    for (const { isFullyFetched, batches } of this.#queues.values()) {
       if (!isFullyFetched && batches.length === 0) return false
+    }
     return true
   }
 

@@ -54,8 +54,9 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
     const source = sources[at]!
     // A topic is read once, even if a query joins it with itself.
-    if (!topics.has(source.topic))
+    if (!topics.has(source.topic)) {
       topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })))
+    }
     const decode: Processor<string, Buffer, string, Row> =
       (context) =>
       ({ key, value, timestamp, origin: { partition, offset }, headers }) => {
@@ -99,8 +100,9 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     .process(sinkEncoder(query, environment, await retentionCheck(sink.topic, environment)), { name: 'write' })
     .to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
   const topology = builder.build()
-  if (storePartitioner)
+  if (storePartitioner) {
     topology.storePartitioners.set(RESULTS_STORE, (key, count) => storePartitioner(key.toString(), count))
+  }
   return {
     topology,
     stored,

@@ -90,10 +90,11 @@ export async function reportUnstableHistories(
  */
 export async function refuseUnstableHistories(query: PersistentQuery, catalog: Catalog, kafka: Kafka): Promise<void> {
   if (query.joinsCurrentRows !== undefined) return
-  for await (const problem of unstableHistories(query.sources, catalog, kafka))
+  for await (const problem of unstableHistories(query.sources, catalog, kafka)) {
     throw new SqlError(
       `${problem}. To run the join as it is, set 'ottla.table.join' to 'current', which joins the latest rows as ksqlDB does, or to 'temporal'`,
     )
+  }
 }
 
 /**
@@ -111,8 +112,9 @@ async function* unstableHistories(sources: readonly Source[], catalog: Catalog, 
       joinsTables ||
       mergesStreams(writers) ||
       (writers.some(mixesPartitions) && (await readsSeveralPartitions(writers, kafka)))
-    )
+    ) {
       yield `the history of ${name} depends on the order in which its query reads its input, so this join can find other versions over a backlog than live. For reproducible results, join the sources of ${name} directly, or group by their key`
+    }
   }
 }
 
@@ -155,9 +157,11 @@ function writersOf(topics: readonly string[], catalog: Catalog): PersistentQuery
 /** The ids of a query and of all that read its results, directly or not. */
 function dependentsOf(query: PersistentQuery, catalog: Catalog): Set<string> {
   const found = new Set([query])
-  for (const { sink } of found)
-    for (const other of catalog.queries.values())
+  for (const { sink } of found) {
+    for (const other of catalog.queries.values()) {
       if (other.sources.some(({ topic }) => topic === sink.topic)) found.add(other)
+    }
+  }
   return new Set(Array.from(found, ({ id }) => id))
 }
 

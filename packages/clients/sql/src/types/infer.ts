@@ -52,8 +52,9 @@ export class TypeInference {
     if (value === null || depth > MAX_DEPTH) return
     const type = shallowTypeOf(value)
     shape.type ??= type
-    if (familyOf(shape.type) !== familyOf(type)) shape.type = ANY
-    else if (Array.isArray(value)) {
+    if (familyOf(shape.type) !== familyOf(type)) {
+      shape.type = ANY
+    } else if (Array.isArray(value)) {
       const items = this.#childOf(shape, '')
       for (const item of value as Value[]) this.#merge(items, item, depth + 1)
     } else if (isObject(value)) {
@@ -66,8 +67,9 @@ export class TypeInference {
     const known = parent.children.get(name)
     if (known !== undefined) return known
     this.#bytes += SHAPE_BYTES + 2 * name.length
-    if (this.#bytes > MAX_SHAPE_BYTES)
+    if (this.#bytes > MAX_SHAPE_BYTES) {
       throw new SqlError('the records have too many fields to infer columns. Declare them with "create stream"')
+    }
     const child: Shape = { type: null, children: null }
     parent.children.set(name, child)
     return child

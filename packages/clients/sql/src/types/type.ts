@@ -50,8 +50,9 @@ export function itemOf(type: SqlType | undefined): SqlType {
 export function typeText(type: SqlType): string {
   if (type.kind === 'ARRAY') return `ARRAY<${typeText(type.item)}>`
   if (type.kind === 'MAP') return `MAP<${typeText(type.key)}, ${typeText(type.item)}>`
-  if (type.kind === 'STRUCT')
+  if (type.kind === 'STRUCT') {
     return `STRUCT<${type.fields.map((field) => `\`${field.name}\` ${typeText(field.type)}`).join(', ')}>`
+  }
   return type.kind === 'DECIMAL' && type.precision !== undefined
     ? `DECIMAL(${type.precision}, ${type.scale})`
     : type.kind

@@ -112,8 +112,9 @@ export class ActiveTask {
     const missing: RecordQueue[] = []
     for (const input of this.inputs) {
       const { head } = input
-      if (head === null) missing.push(input)
-      else if (!input.isBlocked) {
+      if (head === null) {
+        missing.push(input)
+      } else if (!input.isBlocked) {
         input.time ??= this.task.timeOf(head)
         if (next === null || input.time < next.time!) next = input
       }

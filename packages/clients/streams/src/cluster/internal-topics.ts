@@ -102,7 +102,9 @@ function countRepartitions(
     }
     for (const topics of joins) {
       const maxPartitions = Math.max(...topics.map((topic) => counts.get(topic) ?? 0))
-      for (const topic of topics) if (raise(topic, maxPartitions)) changed = true
+      for (const topic of topics) {
+        if (raise(topic, maxPartitions)) changed = true
+      }
     }
   }
 }
@@ -123,7 +125,9 @@ function taskCount({ nodes }: SubTopology, counts: ReadonlyMap<string, number>):
 async function createAndVerify(kafka: Kafka, required: readonly NewTopic[]): Promise<void> {
   if (required.length === 0) return
   const { failed } = await partial(kafka.admin().topics.create(required))
-  for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+  for (const error of failed.values()) {
+    if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+  }
   const infos = await kafka.engine.topics(required.map(({ name }) => name))
   for (const [at, { name, partitions }] of required.entries()) {
     const found = infos[at]!.partitions.length

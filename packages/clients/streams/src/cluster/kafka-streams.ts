@@ -56,8 +56,9 @@ export class KafkaStreams {
 
   /** Throws StreamsError if an option is unknown or has a wrong value. */
   constructor(topology: Topology, options: KafkaStreamsOptions) {
-    if ('build' in topology)
+    if ('build' in topology) {
       throw new StreamsError('INVALID_CONFIG', 'this is a StreamsBuilder. Pass its topology: `builder.build()`')
+    }
     checkOptions(options)
     if (options.watermarks !== undefined) checkWatermarks(topology, options.watermarks)
     this.#groupProtocol = groupProtocolOf(topology, options)
@@ -165,8 +166,9 @@ export class KafkaStreams {
    */
   async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
     const bytes = await this.#queries.encodeKey(store, key)
-    if (!this.#queries.hasWindows(store))
+    if (!this.#queries.hasWindows(store)) {
       throw new StreamsError('INVALID_USAGE', `the store "${store}" has no windows: use \`query\``)
+    }
     const found = await this.#queries.find(store, bytes, Number.POSITIVE_INFINITY, range)
     return found.map(({ window, value }) => ({ window: window!, value: value as V }))
   }
@@ -177,8 +179,9 @@ export class KafkaStreams {
   }
 
   #refuseWindows(store: string): void {
-    if (this.#queries.hasWindows(store))
+    if (this.#queries.hasWindows(store)) {
       throw new StreamsError('INVALID_USAGE', `the store "${store}" has windows: use \`queryWindows\``)
+    }
   }
 
   #storePartitionsOf(store: string): StorePartitions {
@@ -227,7 +230,9 @@ export class KafkaStreams {
       for (const worker of this.#workers) worker.close()
       await workerExits
     }
-    for (const error of await workerExits) if (error !== null) throw error
+    for (const error of await workerExits) {
+      if (error !== null) throw error
+    }
   }
 
   /** Runs this thread's tasks. Threads are numbered from 1. */

@@ -139,10 +139,12 @@ export function checkOptions(options: KafkaStreamsOptions): void {
   if (problem !== null) throw new StreamsError('INVALID_CONFIG', problem)
   checkCacheBytes(options.statestoreCacheMaxBytes ?? 0)
   const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>
-  if (kafka?.engine === undefined)
+  if (kafka?.engine === undefined) {
     throw new StreamsError('INVALID_CONFIG', 'set `kafka` to a `new Kafka({ brokers })` of ottla/client')
-  if (applicationId === undefined)
+  }
+  if (applicationId === undefined) {
     throw new StreamsError('INVALID_CONFIG', 'set `applicationId` to a name for the application')
+  }
   if (!/^[\w.-]+$/.test(applicationId)) {
     throw new StreamsError(
       'INVALID_CONFIG',
@@ -166,13 +168,15 @@ export function checkOptions(options: KafkaStreamsOptions): void {
 export function checkWatermarks(topology: Topology, watermarks: WatermarkOptions): void {
   const problem = optionsProblem('`watermarks`', watermarks, { idleTimeoutMs: option.number, upstream: option.object })
   if (problem !== null) throw new StreamsError('INVALID_CONFIG', problem)
-  if (!((watermarks.idleTimeoutMs ?? 1) > 0))
+  if (!((watermarks.idleTimeoutMs ?? 1) > 0)) {
     throw new StreamsError('INVALID_CONFIG', '`watermarks.idleTimeoutMs` must be greater than 0')
-  if ([...topology.stores.values()].some(({ layout }) => layout === 'grace'))
+  }
+  if ([...topology.stores.values()].some(({ layout }) => layout === 'grace')) {
     throw new StreamsError(
       'INVALID_CONFIG',
       'with `watermarks`, a join already waits for its versioned table: remove its `gracePeriodMs`',
     )
+  }
 }
 
 export function groupProtocolOf(topology: Topology, options: KafkaStreamsOptions): 'auto' | 'streams' | 'classic' {

@@ -16,8 +16,9 @@ export class RepartitionPurge {
 
   /** Call after each commit. */
   committed(offsets: readonly OffsetAndMetadata[]): void {
-    for (const one of offsets)
+    for (const one of offsets) {
       if (this.#topics.has(one.topic)) this.#processed.set(`${one.topic}/${one.partition}`, one)
+    }
     const { clock, logger } = this.#kafka.engine.world
     if (clock.monotonic() < this.#nextPurgeAt || this.#processed.size === 0) return
     this.#nextPurgeAt = clock.monotonic() + this.#intervalMs

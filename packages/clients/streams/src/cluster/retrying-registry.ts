@@ -15,8 +15,9 @@ export function retryingRegistry({ engine }: Kafka, isClosed: () => boolean): Re
         const response = registry.request(method, path, body)
         const status = await response.then((one) => one.status).catch(() => null)
         if (status !== null && status < 500 && status !== 408 && status !== 429) return await response
-        if (attempt === 1)
+        if (attempt === 1) {
           engine.world.logger.log('warn', 'the schema registry is not available', { url: registry.url })
+        }
         if (isClosed() || engine.closed || !(await deadline.backOff())) return await response
       }
     },

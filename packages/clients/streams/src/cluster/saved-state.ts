@@ -63,8 +63,9 @@ export class SavedState {
     )
     return (changelogs[0]?.partitions ?? []).flatMap((_, partition) => {
       const checkpoints = stores.map(({ name }) => this.#dir.checkpointOf(`${name}/${partition}`))
-      if (checkpoints.some((checkpoint, at) => checkpoint === null || checkpoint.topicId !== changelogs[at]?.id))
+      if (checkpoints.some((checkpoint, at) => checkpoint === null || checkpoint.topicId !== changelogs[at]?.id)) {
         return []
+      }
       return [[taskId(subTopology, partition), checkpoints.reduce((sum, checkpoint) => sum + checkpoint!.offset, 0)]]
     })
   }
@@ -79,8 +80,9 @@ export class SavedState {
     const isInRange = isSame && checkpoint.offset >= from && checkpoint.offset <= to
     if (isInRange && (checkpoint.offset === to || clock.now() - checkpoint.savedAt < MAX_CHECKPOINT_AGE_MS)) {
       const position = { partition, ...checkpoint }
-      if ((await findTruncation(this.#kafka.engine, topic, position, { isObservedEpoch: true })) === null)
+      if ((await findTruncation(this.#kafka.engine, topic, position, { isObservedEpoch: true })) === null) {
         return checkpoint.offset
+      }
     }
     if (restoreOnlyWrites) this.#dir.beginLoad(table)
     else table.clear()
@@ -103,15 +105,18 @@ export class SavedState {
     for (const [at, { topic, partition, offset }] of results.entries()) {
       if (results[at + 1]?.partition === partition) continue
       const id = `${topic}/${partition}`
-      if (this.#offsets.has(id))
+      if (this.#offsets.has(id)) {
         this.#offsets.set(id, offset === null ? null : this.#positionAt(topic, partition, offset + 1))
+      }
     }
   }
 
   /** True if the changes of these tasks need too much memory. */
   isFull(tasks: readonly SavedTask[], share = 1): boolean {
     let bytes = 0
-    for (const { tables } of tasks) for (const table of tables.values()) bytes += table.changedBytes
+    for (const { tables } of tasks) {
+      for (const table of tables.values()) bytes += table.changedBytes
+    }
     return bytes > this.#dir.maxChangedBytes * share
   }
 
@@ -123,7 +128,9 @@ export class SavedState {
 
   /** Call after a successful restore, to make the tables readable. */
   async endRestore(task: SavedTask): Promise<void> {
-    for (const one of this.#checkpointsOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
+    for (const one of this.#checkpointsOf([task])) {
+      if (one.table.isLoading) await this.#dir.endLoad(one)
+    }
     for (const table of task.tables.values()) this.#restoring.delete(table)
   }
 
@@ -155,7 +162,9 @@ export class SavedState {
   async #write(tasks: readonly SavedTask[]): Promise<StateTable[]> {
     const changed = this.#checkpointsOf(tasks).filter(({ table }) => table.hasChanges)
     // Otherwise changes without a known offset would trigger writes indefinitely.
-    for (const { tables } of tasks) for (const table of tables.values()) table.changedBytes = 0
+    for (const { tables } of tasks) {
+      for (const table of tables.values()) table.changedBytes = 0
+    }
     return await this.#dir.write(changed)
   }
 

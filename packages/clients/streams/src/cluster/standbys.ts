@@ -147,9 +147,12 @@ export class Standbys {
 
   #reconcile(): void {
     const now = this.#options.kafka.engine.world.clock.monotonic()
-    for (const [id, until] of this.#assigned) if (until <= now) this.#assigned.delete(id)
-    for (const [id, { hasFailed }] of this.#standbys)
+    for (const [id, until] of this.#assigned) {
+      if (until <= now) this.#assigned.delete(id)
+    }
+    for (const [id, { hasFailed }] of this.#standbys) {
       if (hasFailed || !this.#assigned.has(id)) void this.#stopStandby(id)
+    }
     for (const id of this.#assigned.keys()) {
       const task = this.#standbys.has(id) || this.#active.has(id) ? null : this.#options.open(id)
       if (task !== null) this.#standbys.set(id, new StandbyTask(task, this.#options))

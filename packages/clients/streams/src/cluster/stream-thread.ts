@@ -344,8 +344,9 @@ export class StreamThread {
     const input = this.#inputs.get(`${batch.topic}/${batch.partition}`)
     if (input === undefined || this.#error !== null) return
     const writerIds = this.#progress?.writers.idsOf(input.topic) ?? ''
-    if (writerIds !== input.writerIds)
+    if (writerIds !== input.writerIds) {
       for (const id of this.#tasksWith([input])) this.tasks.get(id)!.resetCeiling(input, writerIds)
+    }
     if (this.#tableBarrier !== undefined) this.#watch(this.#tableBarrier.admit(input, batch))
     const done = input.offer(batch)
     this.#wake()

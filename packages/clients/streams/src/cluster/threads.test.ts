@@ -28,7 +28,9 @@ test('two threads share the tasks, queries and metrics cover both, and an error 
   // These two keys have different partitions.
   const keys = ['a', 'd']
   const send = (key: string, value: string) => kafka.producer().send('words', { key, value })
-  for (const key of keys) for (const value of ['no JSON', '"word"']) await send(key, value)
+  for (const key of keys) {
+    for (const value of ['no JSON', '"word"']) await send(key, value)
+  }
   const threads = () => Promise.all(keys.map((key) => streams.query<string, number>('threads', key)))
   await vi.waitFor(async () => expect(await threads()).not.toContain(null), waitOptions)
   const [own, other] = (await threads())[0] === threadId ? keys : keys.toReversed()

@@ -116,8 +116,9 @@ export interface ThreadRole extends Pick<WorkerSetup, 'processId' | 'number'> {
 export function connectToMainThread({ applicationId, query, close }: WorkerApplication): ThreadRole | null {
   const setup = (workerData as { readonly streamsThread?: WorkerSetup } | null)?.streamsThread
   if (setup === undefined) return null
-  if (!setup.isLoaded)
+  if (!setup.isLoaded) {
     throw new StreamsError('INVALID_CONFIG', 'it must not call `run`: move this call to another file')
+  }
   if (applicationId !== setup.applicationId) {
     throw new StreamsError(
       'INVALID_CONFIG',

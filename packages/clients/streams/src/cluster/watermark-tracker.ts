@@ -89,8 +89,9 @@ export class WatermarkTracker {
       const isUpstreamIdle = [...lineage.ofTopic(topic).keys()].every((upstream) => idleTopics.has(upstream))
       if (isUpstreamIdle && partitionsOf(topic).every(({ quietMs }) => quietMs > 0)) idleTopics.add(topic)
     }
-    for (const input of this.#inputs.values())
+    for (const input of this.#inputs.values()) {
       input.idleAt = idleTopics.has(input.topic) ? nowMs / this.#idleTimeoutMs : null
+    }
   }
 
   async #followWriters(
@@ -106,7 +107,9 @@ export class WatermarkTracker {
     if (!this.#writtenUpToMs.has(topic)) {
       if (!isInterleaved && !writers.has(topic)) {
         // A task may have seen a writer that came and went between two polls.
-        for (const input of this.#inputs.values()) if (input.topic === topic) input.ceilings.add(0, Infinity)
+        for (const input of this.#inputs.values()) {
+          if (input.topic === topic) input.ceilings.add(0, Infinity)
+        }
         return
       }
       this.#writtenUpToMs.set(topic, startMs)
@@ -118,17 +121,20 @@ export class WatermarkTracker {
     if (writers.idsOf(topic) !== writerIds) return
     const settledTime = idleness.settle(Math.max(...ends.map((end) => commits(end).time)), startMs)
     const ceiling = isInterleaved ? settledTime - writers.delayMs(topic) : Infinity
-    for (const end of ends)
+    for (const end of ends) {
       if (end.topic === topic) this.#inputs.get(partitionKey(end))?.ceilings.add(end.offset, ceiling)
+    }
     this.#writtenUpToMs.set(topic, startMs)
   }
 
   #activityOf(end: PartitionOffset, commits: Commits, untilMs: number): PartitionActivity {
     const key = partitionKey(end)
     const { offset, time } = commits(end)
-    if (offset < end.offset) this.#quiet.delete(key)
-    else if (this.#quiet.get(key)?.offset !== end.offset)
+    if (offset < end.offset) {
+      this.#quiet.delete(key)
+    } else if (this.#quiet.get(key)?.offset !== end.offset) {
       this.#quiet.set(key, { offset: end.offset, sinceMs: this.#kafka.engine.world.clock.monotonic() })
+    }
     return { time, quietMs: untilMs - (this.#quiet.get(key)?.sinceMs ?? untilMs) }
   }
 }

@@ -48,8 +48,9 @@ export class StreamsBuilder {
   ): KStream<K, V> {
     const pattern = topics instanceof RegExp ? topics : undefined
     const sources = (pattern === undefined ? [topics].flat() : []) as readonly Source<K, V>[]
-    if (sources.length === 0 && pattern === undefined)
+    if (sources.length === 0 && pattern === undefined) {
       throw new StreamsError('INVALID_TOPOLOGY', '`stream` needs at least one topic')
+    }
     const serdes = this.#serdesOf(sources[0] ?? '', options)
     const names = sources.map(nameOf)
     const name = this.#graph.name('KSTREAM-SOURCE-', options.name)

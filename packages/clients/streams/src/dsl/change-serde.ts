@@ -33,8 +33,9 @@ export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
       const read = (from: number, to: number): Awaitable<V> => inner.deserialize(bytes.subarray(from, to), context)
       if (kind === OLD_VALUE_ONLY) return changeOf(null, read(0, end))
       if (kind === NEW_VALUE_ONLY) return changeOf(read(0, end), null)
-      if (kind !== BOTH_VALUES)
+      if (kind !== BOTH_VALUES) {
         throw new StreamsError('SERIALIZATION_FAILED', `"${context.topic}" has a change of the unknown kind ${kind}`)
+      }
       const at = { position: 0 }
       const size = readVarint(bytes, at, end)
       const split = at.position + size

@@ -83,13 +83,16 @@ export class Graph {
       if (node.topics === undefined) continue
       const topics = node.topics.join('\n')
       const same = sourceByTopics.get(topics)
-      if (same === undefined) sourceByTopics.set(topics, node)
-      else if (hasSameOptions(node.consumed, same.consumed)) replaced.set(node, same)
-      else
+      if (same === undefined) {
+        sourceByTopics.set(topics, node)
+      } else if (hasSameOptions(node.consumed, same.consumed)) {
+        replaced.set(node, same)
+      } else {
         throw new StreamsError(
           'INVALID_TOPOLOGY',
           `two streams read "${node.topics.join('", "')}" with different options: use one stream for both`,
         )
+      }
     }
     const unwritten = new Set(this.#nodes.filter((node) => !replaced.has(node)))
     const parentsOf = (node: GraphNode): GraphNode[] => [
@@ -102,7 +105,9 @@ export class Graph {
         mark(parent)
       }
     }
-    for (const node of this.#nodes) if (node.keepsNullKeys === true) mark(node)
+    for (const node of this.#nodes) {
+      if (node.keepsNullKeys === true) mark(node)
+    }
     while (unwritten.size > 0) {
       const next = [...unwritten].find((node) => !parentsOf(node).some((parent) => unwritten.has(parent)))!
       unwritten.delete(next)

@@ -155,8 +155,9 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
     if (isLeft) {
       watermark?.onAdvance(function* (time) {
         for (const closed of unmatched!.takeClosedAt(time)) {
-          for (const one of closed)
+          for (const one of closed) {
             emitUnmatched({ ...one, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }, one.isLeft, one.value)
+          }
           yield true
         }
       })
@@ -183,8 +184,9 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
       }
       if (found.length > 0 || !emitsUnmatched) return undefined
       // There is no outer join buffer, or the record's join window has already passed.
-      if (unmatched === null || (usesStreamTime && timestamp + afterMs < unmatched.newestTime))
+      if (unmatched === null || (usesStreamTime && timestamp + afterMs < unmatched.newestTime)) {
         return emitUnmatched(record, isLeft, value)
+      }
       return unmatched.add({ isLeft, key, value, timestamp }, timestamp)
     }
   }

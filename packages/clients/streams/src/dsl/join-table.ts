@@ -51,7 +51,9 @@ export function joinTable<K, V, G, T>(
         context.drop(record, 'its key or value is null')
       } else if (hasKey && buffer?.put(record) === true) {
         for (const due of buffer.takeDue()) joinNow(due, selector(due.key, due.value))
-      } else joinNow(record, tableKey)
+      } else {
+        joinNow(record, tableKey)
+      }
     }
   }
 }
@@ -73,9 +75,11 @@ function openLookup<G, T>(
       if (current === null) return null
       return after(firstVersionTime?.() ?? -1, (firstTime) => {
         if (record.timestamp < firstTime) return current
-        if (hasWatermarks && record.timestamp < versioned.historyStart)
+        if (hasWatermarks && record.timestamp < versioned.historyStart) {
           context.dropLate(record, 'the history of its table has expired')
-        else if (!versioned.hasVersion(key, record.timestamp)) onOnlyNewerVersions?.()
+        } else if (!versioned.hasVersion(key, record.timestamp)) {
+          onOnlyNewerVersions?.()
+        }
         return null
       })
     })

@@ -33,8 +33,9 @@ export function suppress<K, V>(
       const change = record as StreamRecord<K, Change<V>>
       streamTime = Math.max(streamTime, change.timestamp)
       buffer.put(timeOf(change.key, change.timestamp), change)
-      if (watermark === undefined)
+      if (watermark === undefined) {
         for (const result of buffer.takeWhile((time) => time <= streamTime - waitMs)) emit(result)
+      }
       if (!isFull()) return
       if (whenFull === 'fail') {
         const { size, bytes } = buffer

@@ -127,11 +127,12 @@ export class KTable<K, V> {
    * `untilWindowCloses` without windows.
    */
   suppress(suppressed: Suppressed<K>): KTable<K, V> {
-    if (this.isVersioned)
+    if (this.isVersioned) {
       throw new StreamsError(
         'INVALID_TOPOLOGY',
         'a versioned table cannot use `suppress`: use `toStream().toTable()` first',
       )
+    }
     const graph = this.#graph
     const name = suppressed.name ?? graph.name('KTABLE-SUPPRESS-')
     const store = graph.storeName('KTABLE-SUPPRESS-', suppressed.name && `${suppressed.name}-store`)
@@ -297,7 +298,8 @@ export class KTable<K, V> {
 /** Returns the grace of the windows before this operation. */
 function timingOf(node: GraphNode): WindowTiming {
   if (node.timing !== undefined) return node.timing
-  if (node.parents.length === 0)
+  if (node.parents.length === 0) {
     throw new StreamsError('INVALID_TOPOLOGY', '`untilWindowCloses` needs a table with windows: use `windowedBy`')
+  }
   return node.parents.map(timingOf).reduce((one, other) => (other.graceMs > one.graceMs ? other : one))
 }

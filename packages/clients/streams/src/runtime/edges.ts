@@ -64,8 +64,9 @@ export function sourceStep(
 ): (record: InputRecord) => void {
   const read = reader(node, topicContext)
   const use = (record: StreamRecord): void => {
-    if (record.timestamp < 0 && node.timestampExtractor !== undefined) context.drop(record, 'its time is negative')
-    else {
+    if (record.timestamp < 0 && node.timestampExtractor !== undefined) {
+      context.drop(record, 'its time is negative')
+    } else {
       advance(record.timestamp)
       context.forward(record)
     }
@@ -109,8 +110,9 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
     if (partitioner === undefined && windowed === null) return [written]
     return after(partitionCount(topic), (count) => {
       const chosen = partitioner?.(record.key, record.value, count, topic)
-      if (chosen !== undefined)
+      if (chosen !== undefined) {
         return [chosen].flat().map((one) => ({ ...written, partition: validatePartition(one, count, topic) }))
+      }
       // All windows of a key have the partition of the key.
       const inner = written.key && windowed?.innerBytes(written.key)
       return [inner ? { ...written, partition: partitionOfKey(inner, count) } : written]

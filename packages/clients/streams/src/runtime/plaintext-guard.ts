@@ -84,9 +84,11 @@ export class PlaintextGuard implements EncryptionObserver {
   /** Tracks by name the headers that a processor sets, because caches and buffers copy their values. */
   headersChanged(before: RecordHeaders, after: RecordHeaders): void {
     if (!this.hasDecrypted) return
-    for (const name in after)
-      if (after[name] !== before[name] && this.#changedHeaders.size < MAX_CHANGED_HEADERS)
+    for (const name in after) {
+      if (after[name] !== before[name] && this.#changedHeaders.size < MAX_CHANGED_HEADERS) {
         this.#changedHeaders.add(name)
+      }
+    }
   }
 
   /** Throws StreamsError, without the header's name, which may itself be a decrypted value. */
@@ -94,8 +96,9 @@ export class PlaintextGuard implements EncryptionObserver {
     const changed = this.#changedHeaders
     if (changed.size === 0 || this.#allowed === 'all') return
     for (const name in headers) {
-      if ((!changed.has(name) && changed.size < MAX_CHANGED_HEADERS) || this.#allowed.includes(`header:${name}`))
+      if ((!changed.has(name) && changed.size < MAX_CHANGED_HEADERS) || this.#allowed.includes(`header:${name}`)) {
         continue
+      }
       throw new StreamsError(
         'PLAINTEXT_STATE',
         `a header that a processor has set could expose decrypted data in the internal topic "${topic}". If it holds nothing confidential, add 'header:NAME' to \`allowPlaintext\``,

@@ -144,9 +144,14 @@ export class Task {
     )
     this.watermarks = options.watermarks && new TaskWatermarks(topology, options.watermarks, this.offsetMetadata)
     this.#counts = options.counts ?? new Map<string, StepCounts>()
-    for (const node of options.nodes)
-      if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
-    if (options.isGlobal === true) for (const store of this.stores.values()) globalGuards.set(store, this.#guard)
+    for (const node of options.nodes) {
+      if (node.type === 'processor') {
+        for (const name of node.stores) this.#openStore(name)
+      }
+    }
+    if (options.isGlobal === true) {
+      for (const store of this.stores.values()) globalGuards.set(store, this.#guard)
+    }
     // Build in reverse, because each step refers to its children.
     for (const node of options.nodes.toReversed()) this.#addStep(node)
     if (!options.defersStart) this.start()
@@ -271,7 +276,9 @@ export class Task {
   /** Flushes the caches as far as possible without blocking. */
   flushCaches(): void {
     if (this.#error !== null) throw this.#error
-    for (const cache of this.#caches) if (!this.isFull) cache.flush()
+    for (const cache of this.#caches) {
+      if (!this.isFull) cache.flush()
+    }
   }
 
   #nextCache(): StoreCache | undefined {
@@ -280,8 +287,9 @@ export class Task {
 
   /** Resolves when no async function runs any more. Rejects if a function has failed. */
   async finishCalls(): Promise<void> {
-    if (this.#pendingCalls > 0 && this.#error === null)
+    if (this.#pendingCalls > 0 && this.#error === null) {
       await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
+    }
     if (this.#error !== null) throw this.#error
   }
 
@@ -309,9 +317,11 @@ export class Task {
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
       this.#guard.checkHeaders(topic, headers)
       const change = { topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined }
-      if (usesWallClock)
+      if (usesWallClock) {
         send({ ...change, timestamp: undefined, headers: withTimeHeader(headers, EVENT_TIME_HEADER, change.timestamp) })
-      else send(change)
+      } else {
+        send(change)
+      }
     }
     const isCached = builder.isCached === true && budget !== undefined && budget.maxBytes > 0
     const cache = isCached ? new StoreCache(budget, log, () => this.isFull) : undefined
@@ -381,8 +391,11 @@ export class Task {
     const calls = new OrderedCalls(this.#ownerOf(node))
     this.#calls.set(node.name, calls)
     const forward: ProcessorContext['forward'] = (record, to) => {
-      if (to !== undefined) this.#steps.get(to)!(record)
-      else for (const step of next) step(record)
+      if (to !== undefined) {
+        this.#steps.get(to)!(record)
+      } else {
+        for (const step of next) step(record)
+      }
     }
     const observe = this.watermarks?.observerFor(node)
     return {

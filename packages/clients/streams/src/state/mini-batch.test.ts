@@ -25,8 +25,9 @@ describe.each(['unwindowed', 'windowed'])('a mini-batch, %s', (kind) => {
       output: (_topic, { value }) => void changelog.push(value && Number(String(value))),
     })
     const send = async (key: string, ...values: number[]): Promise<void> => {
-      for (const value of values)
+      for (const value of values) {
         await runner.process('in', { key: Buffer.from(key), value: Buffer.from(`${value}`), timestamp: 1, headers: {} })
+      }
     }
     return { runner, send, results, changelog }
   }

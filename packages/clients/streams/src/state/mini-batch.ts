@@ -54,8 +54,9 @@ export class MiniBatch<K, A> implements AggregateState<K, A> {
 
   flush(): void {
     for (const [windowStart, updates] of this.#windows) {
-      for (const [key, { value, timestamp, cause }] of updates)
+      for (const [key, { value, timestamp, cause }] of updates) {
         this.#store.put(key, windowStart, value, timestamp, cause)
+      }
       this.#windows.delete(windowStart)
     }
     this.#bytes = 0

@@ -126,7 +126,9 @@ export class StoreCache {
         next: null,
       }
       this.#pending.set(id, change)
-    } else this.#unlink(change)
+    } else {
+      this.#unlink(change)
+    }
     this.#budget.bytes += bytes - change.bytes
     change.value = value
     change.timestamp = timestamp

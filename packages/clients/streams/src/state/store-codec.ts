@@ -20,8 +20,9 @@ export class Codecs {
   of(topic: string, guard?: PlaintextGuard): CodecOf {
     return (serdes, suffix = '') => {
       const codec = new StoreCodec(serdes, topic + suffix, this.#registry, guard)
-      if (codec.needsRegistry)
+      if (codec.needsRegistry) {
         this.#byTopic.set(topic, [...(this.#byTopic.get(topic) ?? []), codec as StoreCodec<unknown, unknown>])
+      }
       return codec
     }
   }
@@ -40,8 +41,9 @@ export class Codecs {
         const work = codec.prepareFor(partsOf(record))
         if (work.length === 0) continue
         // Compaction may not have removed an old record yet. Its schema matters only if its value is read.
-        for (const result of await Promise.allSettled(work))
+        for (const result of await Promise.allSettled(work)) {
           if (result.status === 'rejected' && isRegistryFailure(result.reason)) throw result.reason
+        }
       }
     }
   }

@@ -22,8 +22,9 @@ export function tableStore<K, V>(
   const { historyRetentionMs: historyMs, revokesTombstones = false, winsTie, index } = options
   const plain = keyValueStore(name, serdes)
   if (historyMs === undefined) return withCache(plain, options)
-  if (!(historyMs >= 0))
+  if (!(historyMs >= 0)) {
     throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
+  }
   const versions = { historyMs, revokesTombstones, winsTie }
   return {
     ...plain,

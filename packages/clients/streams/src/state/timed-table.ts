@@ -98,8 +98,9 @@ export class TimedTable {
     const segment = this.#segmentOf(time)
     if (segment < this.#firstSegment) return
     this.#table.set(this.#idOf(key, time, extra), value, timestamp)
-    if (this.#byTime)
+    if (this.#byTime) {
       this.#table.set(timeId(segment) + BY_TIME + timeId(time) + timeId(extra) + key, value && NO_BYTES, 0)
+    }
   }
 
   /** Returns a key's unexpired rows in an inclusive time range, sorted by `time` and `extra`. */

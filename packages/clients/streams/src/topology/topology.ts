@@ -149,8 +149,9 @@ export class Topology {
   addSource(options: SourceOptions): this {
     for (const node of this.nodes.values()) {
       const topic = node.type === 'source' && options.topics.find((name) => node.topics.includes(name))
-      if (typeof topic === 'string')
+      if (typeof topic === 'string') {
         throw new StreamsError('INVALID_TOPOLOGY', `two sources read the topic "${topic}": use one for both`)
+      }
     }
     return this.#add({ ...options, type: 'source', parents: [] })
   }
@@ -231,8 +232,9 @@ export class Topology {
   connectStores(processor: string, stores: readonly string[]): this {
     for (const store of stores) {
       const node = this.nodes.get(processor)
-      if (node?.type !== 'processor')
+      if (node?.type !== 'processor') {
         throw new StreamsError('INVALID_TOPOLOGY', `there is no processor "${processor}" to use the store "${store}"`)
+      }
       // Each processor can read a global store, and only its own processor is connected to it.
       if (!this.#isGlobalFor(store, node)) node.stores.add(store)
     }
@@ -269,8 +271,9 @@ export class Topology {
       )
     }
     for (const parent of node.parents) {
-      if (!this.nodes.has(parent))
+      if (!this.nodes.has(parent)) {
         throw new StreamsError('INVALID_TOPOLOGY', `"${node.name}" follows "${parent}", which does not exist`)
+      }
     }
     this.nodes.set(node.name, node)
     return this

@@ -35,8 +35,9 @@ export class Idleness {
   settle(newest: number, nowMs: number): number {
     if (this.#timeoutMs === Infinity) return -1
     if (newest > (this.#recent.at(-1)?.time ?? this.#settledTime)) this.#recent.push({ atMs: nowMs, time: newest })
-    while (this.#recent.length > 0 && nowMs - this.#recent[0]!.atMs >= this.#timeoutMs)
+    while (this.#recent.length > 0 && nowMs - this.#recent[0]!.atMs >= this.#timeoutMs) {
       this.#settledTime = this.#recent.shift()!.time
+    }
     return this.#settledTime
   }
 }

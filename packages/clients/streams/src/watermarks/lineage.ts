@@ -35,10 +35,12 @@ export class Lineage {
       const inputs = new Map(node.type === 'source' ? node.topics.map((topic) => [nameOf(topic), 0]) : [])
       for (const parent of node.parents) mergeInputs(inputs, this.ofNode(parent), topology.outputDelays.get(parent))
       this.#nodeInputs.set(node.name, inputs)
-      if (node.type === 'processor')
+      if (node.type === 'processor') {
         for (const store of node.stores) this.#storeInputs.set(store, mergeInputs(new Map(inputs), this.ofStore(store)))
-      if (node.type === 'sink' && typeof node.topic === 'string' && topology.internalTopics.has(node.topic))
+      }
+      if (node.type === 'sink' && typeof node.topic === 'string' && topology.internalTopics.has(node.topic)) {
         this.#topicInputs.set(nameOf(node.topic), mergeInputs(new Map(inputs), this.ofTopic(nameOf(node.topic))))
+      }
     }
     this.topics = this.withUpstream([...this.#nodeInputs.values()].flatMap((inputs) => [...inputs.keys()]))
     this.outputDelayMs = [...topology.outputDelays.values()].reduce((sum, delayMs) => sum + delayMs, 0)

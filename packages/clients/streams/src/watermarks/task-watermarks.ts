@@ -44,7 +44,9 @@ export class TaskWatermarks {
     this.#metadata = metadata
     // A restoring task or a standby follows the commits of others, who have emitted the results.
     metadata.onCommit(() => {
-      if (!this.#isActive) for (const [name, watermark] of this.#stores) watermark.time = this.#timeOfStore(name)
+      if (!this.#isActive) {
+        for (const [name, watermark] of this.#stores) watermark.time = this.#timeOfStore(name)
+      }
     })
   }
 
@@ -70,8 +72,9 @@ export class TaskWatermarks {
   /** Yields the work of each store in turn. All earlier records must have reached a store before its work starts. */
   *advance(): Iterable<Emission> {
     this.#isActive = true
-    for (const [topic, keys] of this.#partitionTimeKeys)
+    for (const [topic, keys] of this.#partitionTimeKeys) {
       this.raise(topic, Math.min(...keys.map((key) => this.#metadata.get(key) ?? -1)))
+    }
     for (const [name, watermark] of this.#stores) yield watermark.advance(this.#timeOfStore(name))
     for (const [topic, time] of this.#targets) this.#metadata.set(watermarkKey(topic), time)
   }
@@ -81,8 +84,9 @@ export class TaskWatermarks {
     const { lineage, isManual = false } = this.#settings
     const { nodes, timestampAssigners } = this.#topology
     const topics = [...lineage.ofNode(node.name).keys()]
-    if (isManual || topics.some((topic) => lineage.isRepartitionTopic(topic)))
+    if (isManual || topics.some((topic) => lineage.isRepartitionTopic(topic))) {
       return node.type === 'source' ? restorePartitionTime : null
+    }
     const hasEventTime = timestampAssigners.get(node.name)
     if (hasEventTime !== undefined) return this.#trackPartitionTime(node.name, topics, hasEventTime)
     const isAssignedLater = [...timestampAssigners.keys()].some((name) => nodes.get(name)!.parents.includes(node.name))
@@ -95,8 +99,9 @@ export class TaskWatermarks {
     hasEventTime: (value: unknown) => boolean,
   ): (record: StreamRecord) => StreamRecord {
     const keys = new Map(topics.map((topic) => [topic, `time:${assigner}:${topic}`]))
-    for (const [topic, key] of keys)
+    for (const [topic, key] of keys) {
       this.#partitionTimeKeys.set(topic, [...(this.#partitionTimeKeys.get(topic) ?? []), key])
+    }
     return (record) => {
       const key = keys.get(record.origin.topic)!
       const newest = this.#metadata.get(key) ?? -1

@@ -135,7 +135,9 @@ export class AutoTopics {
           this.#failures.delete(name)
           events.topicCreated?.({ name, partitions: numPartitions, automatic: true })
           cause?.createdTopic(name)
-        } else if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) this.#recordFailure(name, errorCode, errorMessage)
+        } else if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) {
+          this.#recordFailure(name, errorCode, errorMessage)
+        }
       }
       await this.#options.metadata.caughtUp()
     } catch (error) {
@@ -174,8 +176,9 @@ export class AutoTopics {
   }
 
   #toCreatableTopic(name: string): NewTopic {
-    if (!INTERNAL_TOPICS.has(name))
+    if (!INTERNAL_TOPICS.has(name)) {
       return createCreateTopicsRequestCreatableTopic({ name, numPartitions: -1, replicationFactor: -1 })
+    }
     const { partitions, replicas, configs } = internalSettings(this.#options, name)
     return createCreateTopicsRequestCreatableTopic({
       name,

@@ -157,8 +157,9 @@ export class BrokerLifecycle {
       if (
         silenceMs > heartbeatTimeoutMs &&
         (silenceMs > CONTROLLER_LOSS_TIMEOUT_MS || (await this.#options.isQuorumLost()))
-      )
+      ) {
         return
+      }
       if (now >= deadline) {
         logger.log(
           'warn',

@@ -118,7 +118,9 @@ export class MetadataView {
     if (beginsGeneration(this.#image, image)) this.#generation++
     this.#image = image
     // A recreated topic keeps its entry, because broker-wide changes reach only the logs of cached topics.
-    for (const topic of deletedTopics) if (image.topics.topic(topic) === undefined) this.#topicConfigs.delete(topic)
+    for (const topic of deletedTopics) {
+      if (image.topics.topic(topic) === undefined) this.#topicConfigs.delete(topic)
+    }
     const reached = this.#waiters.filter(({ offset }) => offset <= this.appliedOffset)
     this.#waiters = this.#waiters.filter(({ offset }) => offset > this.appliedOffset)
     for (const { done } of reached) done()

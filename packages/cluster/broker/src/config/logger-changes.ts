@@ -26,7 +26,9 @@ export function changeLogLevels(
     const refusal = validateChange(levels, change)
     if (refusal !== null) return refusal
   }
-  if (!validateOnly) for (const { name, value } of changes) levels.set(name, value)
+  if (!validateOnly) {
+    for (const { name, value } of changes) levels.set(name, value)
+  }
   return null
 }
 

@@ -280,13 +280,15 @@ describe('CoordinatorLog on __consumer_offsets of Apache Kafka', () => {
             const producer = isTransactional ? { producerId, producerEpoch } : undefined
             // A marker gets the time of its append.
             to.clock.jumpWall(timestamp - to.clock.now())
-            if (marker !== null) copy.appendMarker({ producerId, producerEpoch, ...marker })
-            else
+            if (marker !== null) {
+              copy.appendMarker({ producerId, producerEpoch, ...marker })
+            } else {
               copy.append(
                 records.map(({ record }) => record),
                 timestamp,
                 producer,
               )
+            }
           }
           await to.clock.runFor(100)
           const { chunks, sizeInBytes } = await ours.read(0, kafka.length)

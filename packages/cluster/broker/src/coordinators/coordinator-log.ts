@@ -177,8 +177,9 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
         if (record !== null) records.push({ offset: cursor.offset, record })
       }
     }
-    if (cursor.error !== null)
+    if (cursor.error !== null) {
       throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `${cursor.error} at ${batchBaseOffset(chunk, at)}`)
+    }
     return {
       baseOffset: batchBaseOffset(chunk, at),
       endOffset: batchNextOffset(chunk, at),

@@ -245,8 +245,9 @@ describe('reading the partitions of a fetch', () => {
     await append(world, batch(['d', 'e']))
     const diverging = async (fetchOffset: number, lastFetchedEpoch: number) => {
       const found = await lookOne(world, target(fetchOffset, { lastFetchedEpoch }), COMMITTED)
-      if (found.diverging !== null)
+      if (found.diverging !== null) {
         expect([found.errorCode, found.hasRecords, found.abortedTransactions]).toEqual([0, false, null])
+      }
       return found.errorCode === 0 ? found.diverging : found.errorCode
     }
     expect(await diverging(5, EPOCH + 2)).toBe(null)

@@ -277,8 +277,9 @@ function readRemote(
   params: ReadParams,
 ): PartitionOutcome | Promise<PartitionOutcome> {
   const log = partition.log!
-  if (log.remote === null)
+  if (log.remote === null) {
     return { ...errorOutcome(ErrorCode.REPLICA_NOT_AVAILABLE, partition), awaitsRemoteRead: true }
+  }
   const { readCommitted, memory } = limits
   const found = log.remote.tryRead({
     ...params,
@@ -359,7 +360,8 @@ function findDivergingEpoch(log: PartitionLog, target: FetchTarget): PartitionOu
   if (target.lastFetchedEpoch < 0) return null
   const localEpochEnd = log.endOffsetForEpoch(target.lastFetchedEpoch)
   if (localEpochEnd.epoch < 0) return ErrorCode.OFFSET_OUT_OF_RANGE
-  if (localEpochEnd.epoch < target.lastFetchedEpoch || localEpochEnd.endOffset < target.fetchOffset)
+  if (localEpochEnd.epoch < target.lastFetchedEpoch || localEpochEnd.endOffset < target.fetchOffset) {
     return localEpochEnd
+  }
   return null
 }

@@ -420,9 +420,13 @@ describe('a client that keeps sessions', () => {
         const response = context.complete(outcomes, step * 30_000)
         expect(response.errorCode).toBe(0)
         if (isFull) known = new Map()
-        for (const partition of known.keys()) if (!wanted.has(partition)) known.delete(partition)
+        for (const partition of known.keys()) {
+          if (!wanted.has(partition)) known.delete(partition)
+        }
         // An error ends when it is not repeated.
-        for (const [partition, { error }] of known) if (error !== 0) known.delete(partition)
+        for (const [partition, { error }] of known) {
+          if (error !== 0) known.delete(partition)
+        }
         for (const { target, outcome } of response.partitions) {
           const { errorCode, highWatermark, logStartOffset } = outcome
           known.set(target.partition, { error: errorCode, highWatermark, logStartOffset })

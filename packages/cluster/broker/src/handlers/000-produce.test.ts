@@ -284,8 +284,9 @@ describe('Produce', () => {
     ] as const) {
       const answers = await produce(node, { orders: batch(['a']), other: records }, 12)
       expect(answers).toHaveLength(2)
-      for (const response of answers)
+      for (const response of answers) {
         expect(response).toMatchObject({ errorCode: ErrorCode.CORRUPT_MESSAGE, errorMessage })
+      }
     }
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(0)
   })

@@ -323,8 +323,9 @@ class FetchOperation implements FetchWork<FetchResponse> {
     if (this.#request.maxWaitMs <= 0) return true
     // A partition that never existed does not end the wait, but one that was deleted meanwhile does.
     this.#initialUnknownCount ??= read.unknownPartitionCount
-    if (read.unknownPartitionCount >= this.#context.size || read.unknownPartitionCount > this.#initialUnknownCount)
+    if (read.unknownPartitionCount >= this.#context.size || read.unknownPartitionCount > this.#initialUnknownCount) {
       return true
+    }
     return read.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)
   }
 
@@ -364,9 +365,11 @@ class FetchOperation implements FetchWork<FetchResponse> {
       const { partition, records } = outcome
       if (partition === null || records === null) continue
       const { baseOffset: from, nextOffset: to, sizeInBytes: bytes } = records
-      if (this.#replicaId >= 0) broker.replicationQuota.copied(partition, this.#replicaId, bytes)
-      else if (bytes > 0)
+      if (this.#replicaId >= 0) {
+        broker.replicationQuota.copied(partition, this.#replicaId, bytes)
+      } else if (bytes > 0) {
         this.#call.transferred({ api: 'Fetch', topic: partition.topic, partition: partition.index, from, to, bytes })
+      }
     }
     response.nodeEndpoints = [...nodes].map(([nodeId, node]) => createFetchResponseNodeEndpoint({ nodeId, ...node }))
     this.#call.onSent(() => read.release())

@@ -225,9 +225,11 @@ async function search(
   // The broker may have lost the partition during the search.
   partitionResponse.errorCode = partition.checkLeader(currentLeaderEpoch)
   if (partitionResponse.errorCode !== ErrorCode.NONE) return
-  if (hit !== null && hit.offset < end)
+  if (hit !== null && hit.offset < end) {
     setResult(partitionResponse, hit.timestamp, hit.offset, hit.leaderEpoch, apiVersion)
-  else partitionResponse.errorCode = unavailableError
+  } else {
+    partitionResponse.errorCode = unavailableError
+  }
 }
 
 function setResult(

@@ -48,8 +48,9 @@ async function offsetFetch(request: OffsetFetchRequest, call: Call): Promise<Off
   const allowed = call.authorize('DESCRIBE', 'GROUP', ids)
   const groups = response.groups.map((group, at) => {
     const { groupId } = group
-    if (allowed.has(groupId))
+    if (allowed.has(groupId)) {
       return { ...group, topics: filterAuthorized(group.topics, request.groups[at]!.topics === null, call) }
+    }
     return createOffsetFetchResponseGroup({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED })
   })
   return { ...response, groups }

@@ -93,8 +93,11 @@ function requestedPartitions({ topics }: DescribeLogDirsRequest): ReadonlyMap<st
   const requested = new Map<string, Set<number>>()
   for (const { topic, partitions } of topics) {
     const known = requested.get(topic)
-    if (known === undefined) requested.set(topic, new Set(partitions))
-    else for (const partition of partitions) known.add(partition)
+    if (known === undefined) {
+      requested.set(topic, new Set(partitions))
+    } else {
+      for (const partition of partitions) known.add(partition)
+    }
   }
   return requested
 }

@@ -48,8 +48,9 @@ function describeTopicPartitions(request: DescribeTopicPartitionsRequest, call: 
   const all = request.topics.length === 0
   const requested = all ? topics.names() : [...new Set(request.topics.map(({ name }) => name))].sort()
   const isCursorTopicMissing = cursor !== null && !all && !requested.includes(cursor.topicName)
-  if (isCursorTopicMissing || (cursor !== null && cursor.partitionIndex < 0))
+  if (isCursorTopicMissing || (cursor !== null && cursor.partitionIndex < 0)) {
     return errorResponse(request, ErrorCode.INVALID_REQUEST)
+  }
   const fromCursor = cursor === null ? requested : requested.filter((name) => name >= cursor.topicName)
   if (cursor === null && fromCursor.includes('')) return errorResponse(request, ErrorCode.UNKNOWN_SERVER_ERROR)
   const allowed = call.authorize('DESCRIBE', 'TOPIC', fromCursor)

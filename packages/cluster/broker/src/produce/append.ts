@@ -152,8 +152,9 @@ class BatchAppender {
     const { broker, frame } = this.#work.call
     const { topicMetrics } = broker
     const partition = broker.replicas.get(topic.id, index)
-    if (partition === undefined)
+    if (partition === undefined) {
       return this.#notLeaderResult(errorResult(index, ErrorCode.NOT_LEADER_OR_FOLLOWER), topic.id)
+    }
     const result = partition.append(records, this.#work.request.acks, frame.buffer, summary)
     const errorCode = typeof result === 'number' ? result : result.errorCode
     if (countsAsFailure(errorCode)) {

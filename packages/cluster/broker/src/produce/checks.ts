@@ -39,12 +39,15 @@ export function validateRequest(
 ): ProduceError | null {
   const all: Buffer[] = []
   for (const { partitionData } of request.topicData) {
-    for (const { records } of partitionData) if (records !== null) all.push(records)
+    for (const { records } of partitionData) {
+      if (records !== null) all.push(records)
+    }
   }
   for (const records of all) {
     const size = nextBatch(records, 0)
-    if (size === CORRUPT_BATCH)
+    if (size === CORRUPT_BATCH) {
       return { errorCode: ErrorCode.CORRUPT_MESSAGE, errorMessage: describeCorruption(records) }
+    }
     if (overflows(records, size)) return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null }
     if (size <= 0 || batchMagic(records, 0) !== 2 || !isTransactional(records, 0)) continue
     // Like Kafka, check only the first transactional batch.

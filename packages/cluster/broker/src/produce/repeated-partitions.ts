@@ -20,8 +20,11 @@ export function mergeRepeatedTopics(
     const key = byId ? topic.topicId : topic.name
     const known = merged.get(key)
     // No other code uses the decoded request, so its lists may be changed.
-    if (known === undefined) merged.set(key, topic)
-    else for (const data of topic.partitionData) known.partitionData.push(data)
+    if (known === undefined) {
+      merged.set(key, topic)
+    } else {
+      for (const data of topic.partitionData) known.partitionData.push(data)
+    }
   }
   return merged.values()
 }

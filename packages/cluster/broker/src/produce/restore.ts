@@ -31,8 +31,9 @@ export async function restore(request: ProduceRequest, restoreTag: Buffer, call:
   const result = createProduceResponsePartitionProduceResponse({ index: data?.index ?? 0, baseOffset: -1 })
   const partition = partitionOf(request, restoreTag, call)
   const problem = 'topic' in partition ? appendTo(partition, data!.records!, readInt64(restoreTag, 0)) : partition
-  if (problem !== null) [result.errorCode, result.errorMessage] = problem
-  else if ('topic' in partition) {
+  if (problem !== null) {
+    ;[result.errorCode, result.errorMessage] = problem
+  } else if ('topic' in partition) {
     const acknowledgements = new Acknowledgements()
     acknowledgements.add(result, partition, partition.log!.endOffset - 1)
     await acknowledgements.whenComplete(ACKS_ALL, request.timeoutMs, call.clock)

@@ -49,6 +49,8 @@ function copyRecords(work: ProduceWork): void {
   if (work.ownsRecords) return
   work.ownsRecords = true
   for (const { partitionData } of work.request.topicData) {
-    for (const data of partitionData) if (data.records !== null) data.records = Buffer.from(data.records)
+    for (const data of partitionData) {
+      if (data.records !== null) data.records = Buffer.from(data.records)
+    }
   }
 }

@@ -133,6 +133,8 @@ class RateQuota {
   }
 
   #evictIdle(nowMs: number): void {
-    for (const [key, rate] of this.#rates) if (rate.isIdle(nowMs)) this.#rates.delete(key)
+    for (const [key, rate] of this.#rates) {
+      if (rate.isIdle(nowMs)) this.#rates.delete(key)
+    }
   }
 }

@@ -45,7 +45,9 @@ export class CheckedTopics {
   }
 
   hasOrphans(sourceId: string | null): boolean {
-    for (const topic of this.#sourceIds?.keys() ?? []) if (this.isOrphaned(topic, sourceId)) return true
+    for (const topic of this.#sourceIds?.keys() ?? []) {
+      if (this.isOrphaned(topic, sourceId)) return true
+    }
     return false
   }
 

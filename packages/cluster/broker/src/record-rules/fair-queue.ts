@@ -35,8 +35,9 @@ export class FairQueue {
         return await task()
       } finally {
         const elapsedMs = this.#clock.monotonic() - startMs
-        if (--this.#queuedUsers > 0 && elapsedMs > SLOW_TASK_MS)
+        if (--this.#queuedUsers > 0 && elapsedMs > SLOW_TASK_MS) {
           this.#throttledUntilMs.set(user, startMs + 2 * elapsedMs)
+        }
       }
     })
   }

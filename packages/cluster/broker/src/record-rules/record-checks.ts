@@ -101,7 +101,9 @@ export class RecordChecks {
     } else if (topic.id !== previousId) {
       this.#delayWrites()
       this.#replay(topic, null)
-    } else if (this.#isLoaded && this.#checkedTopics?.hasOrphans(topic.id) === true) this.#activate(this.#rules)
+    } else if (this.#isLoaded && this.#checkedTopics?.hasOrphans(topic.id) === true) {
+      this.#activate(this.#rules)
+    }
     this.#reader?.update()
   }
 

@@ -186,8 +186,9 @@ export class DataLossMonitor {
       await losses.save()
       try {
         await replicas.replaceLog(replica, (log) => replicas.logs.salvage(log, salvage, replica.topicId))
-        if (replica.registration.replicas.length > 1)
+        if (replica.registration.replicas.length > 1) {
           this.#salvagedLogs.add(replicas.logs.get(replica.topic, replica.index)!)
+        }
       } catch (error) {
         logger.log('error', 'failed to salvage a damaged log', { partition, error })
         losses.setStatus(entry, 'reported')

@@ -84,7 +84,9 @@ export class DirectoryAssignments implements MetadataPublisher {
     const waiting = new Set(
       [...replicas.all()].filter((replica) => this.#isIncompleteButElectable(replica)).map(({ name }) => name),
     )
-    for (const name of this.#missingAtStartup) if (!waiting.has(name)) this.#missingAtStartup.delete(name)
+    for (const name of this.#missingAtStartup) {
+      if (!waiting.has(name)) this.#missingAtStartup.delete(name)
+    }
     return true
   }
 
@@ -153,8 +155,9 @@ export class DirectoryAssignments implements MetadataPublisher {
     if (!dir.online) return this.#isOnline(registeredDirectory) ? this.#idOf(dir) : null
     if (registeredDirectory === this.#idOf(dir)) replicas.logs.onDirectoryAssigned(topic, index)
     const isIncompleteButElectable = this.#isIncompleteButElectable(replica)
-    if (registeredDirectory === DIRECTORY_INCOMPLETE && !isIncompleteButElectable)
+    if (registeredDirectory === DIRECTORY_INCOMPLETE && !isIncompleteButElectable) {
       this.#missingAtStartup.delete(replica.name)
+    }
     let health = healthOf(this.#describeReplica(replica, log))
     this.#repairs.onHealth(replica, health, () => this.changed({ topic, partition: index }))
     if (health === 'online' && this.#broker.slowDisks.isDemoted(replica)) health = 'lost'

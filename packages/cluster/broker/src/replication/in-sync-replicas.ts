@@ -173,7 +173,9 @@ export class InSyncReplicas {
     const now = this.#context.now()
     this.#proposed = null
     this.#followers.clear()
-    for (const id of this.#registration.isr) if (id !== this.#brokerId) this.#followers.set(id, unknownFollower(now))
+    for (const id of this.#registration.isr) {
+      if (id !== this.#brokerId) this.#followers.set(id, unknownFollower(now))
+    }
   }
 
   #propose(isr: readonly number[]): void {

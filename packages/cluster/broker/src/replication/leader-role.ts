@@ -93,8 +93,9 @@ export class LeaderRole {
     // epoch. So a follower must have all records below that start before it joins the ISR.
     const requiredEnd = Math.max(highWatermark, this.#epochStartOffset)
     const mayJoin = !this.#hasDeletedRecords(brokerId)
-    if (mayJoin && this.isr.maybeExpandIsr(brokerId, requiredEnd, !this.#hasEnoughReplicas()))
+    if (mayJoin && this.isr.maybeExpandIsr(brokerId, requiredEnd, !this.#hasEnoughReplicas())) {
       this.#options.isrProposed()
+    }
     this.#advance()
   }
 

@@ -293,8 +293,9 @@ describe('markers, coordinator records and mirrored batches', () => {
 describe('a replicated partition', () => {
   it('rejects metadata whose epochs go back or do not fence the previous leader', async () => {
     const { partition } = await led({ partitionEpoch: 1 })
-    for (const stale of [{ partitionEpoch: 0 }, { leaderEpoch: EPOCH - 1 }, { leader: 2 }])
+    for (const stale of [{ partitionEpoch: 0 }, { leaderEpoch: EPOCH - 1 }, { leader: 2 }]) {
       expect(() => partition.becomeFollower(registration({ partitionEpoch: 1, ...stale }))).toThrow('epoch')
+    }
     const foreign = registration({ leader: 2, leaderEpoch: EPOCH + 1, partitionEpoch: 2 })
     expect(() => partition.becomeLeader(foreign)).toThrow('this broker')
     expect(partition.isLeader).toBe(true)

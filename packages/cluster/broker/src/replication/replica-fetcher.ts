@@ -241,8 +241,9 @@ export class ReplicaFetcher {
   }
 
   #request(version: number): FetchRequest {
-    if (version < TOPIC_IDS_SINCE)
+    if (version < TOPIC_IDS_SINCE) {
       throw new Error('the leader is older than Kafka 3.1; this broker cannot copy its partitions')
+    }
     const { brokerId, brokerEpoch, config } = this.#options
     return createFetchRequest({
       ...(version < REPLICA_STATE_SINCE

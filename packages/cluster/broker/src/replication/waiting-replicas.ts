@@ -87,7 +87,9 @@ export class WaitingReplicas {
         for (const index of this.#byTopic.get(topicId)?.keys() ?? []) {
           if (step.push(open(this.take(topicId, index)!)) === LOGS_PER_STEP) break
         }
-        for (const result of await Promise.allSettled(step)) if (result.status === 'rejected') throw result.reason
+        for (const result of await Promise.allSettled(step)) {
+          if (result.status === 'rejected') throw result.reason
+        }
       })
     }
     this.#opening.delete(topicId)

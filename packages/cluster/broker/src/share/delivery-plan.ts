@@ -36,8 +36,9 @@ export class DeliveryPlan {
    * `inFlight` is null for records that have never been delivered.
    */
   next(inFlight: InFlightRange | null, offset: number, limit: number): number | null {
-    if (inFlight !== null && inFlight.deliveryCount >= this.#failureThreshold && !this.#beginSmallGroup(inFlight))
+    if (inFlight !== null && inFlight.deliveryCount >= this.#failureThreshold && !this.#beginSmallGroup(inFlight)) {
       return null
+    }
     const requested = inFlight === null ? Math.min(this.#remaining, this.#availableLocks) : this.#remaining
     if (requested <= 0 || (inFlight === null && this.#isSmallGroup)) return null
     const isExact = this.#request.isExact || this.#isSmallGroup

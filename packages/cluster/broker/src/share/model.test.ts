@@ -169,7 +169,9 @@ class Model {
   }
 
   #leave(member: string): void {
-    for (const record of this.records) if (record.owner === member) record.isAnswered = true
+    for (const record of this.records) {
+      if (record.owner === member) record.isAnswered = true
+    }
     this.#open.push(this.state.release(member))
   }
 

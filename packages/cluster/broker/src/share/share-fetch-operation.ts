@@ -76,7 +76,9 @@ export class ShareFetchOperation implements FetchWork<readonly ShareFetchResult[
     if (read.bytes < Math.min(this.#request.minBytes, this.#limits.maxBytes)) return false
     if (this.#acquire(read).some(({ acquired }) => acquired.length > 0)) return true
     // None of these records is deliverable. More may follow, so read again as soon as the fetch is parked.
-    if (read.bytes > 0) for (const { entry } of this.#targets) this.#watchlist.markPending(entry)
+    if (read.bytes > 0) {
+      for (const { entry } of this.#targets) this.#watchlist.markPending(entry)
+    }
     return false
   }
 

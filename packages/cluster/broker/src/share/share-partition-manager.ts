@@ -58,7 +58,9 @@ export class SharePartitionManager {
     const session = this.sessions.begin(groupId, memberId, sender)
     const existing = this.#byConnection.get(connection)
     if (existing !== undefined) {
-      for (const old of existing) if (!this.sessions.has(old)) existing.delete(old)
+      for (const old of existing) {
+        if (!this.sessions.has(old)) existing.delete(old)
+      }
       existing.add(session)
       return session
     }

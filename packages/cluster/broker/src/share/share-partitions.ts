@@ -44,8 +44,9 @@ export class SharePartitions {
   }
 
   skipTime(ms: number): void {
-    for (const groups of this.#byPartition.values())
+    for (const groups of this.#byPartition.values()) {
       for (const sharePartition of groups.values()) sharePartition.skipTime(ms)
+    }
   }
 
   /** The in-flight records of all groups, in the partitions that this broker leads. */

@@ -124,8 +124,9 @@ export class ShareSessions {
     if (!hasTooManySessions && this.#partitionCount <= MAX_CACHED_PARTITIONS) return null
     const sessions = [...this.#byGroup.values()].flatMap((members) => [...members.values()])
     const usage = new Map<string, number>()
-    for (const { sender, partitions } of sessions)
+    for (const { sender, partitions } of sessions) {
       usage.set(sender, (usage.get(sender) ?? 0) + (hasTooManySessions ? 1 : partitions.size))
+    }
     return sessions.reduceRight(
       (victim, session) => (usage.get(session.sender)! > usage.get(victim.sender)! ? session : victim),
       changed,

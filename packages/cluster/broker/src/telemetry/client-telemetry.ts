@@ -62,8 +62,9 @@ export class ClientTelemetry {
     const instance = this.#getOrCreateInstance(client)
     const nowMs = this.#options.clock.monotonic()
     const idleMs = nowMs - Math.max(instance.subscribedAtMs, instance.pushedAtMs)
-    if (idleMs < instance.subscription.intervalMs && !instance.mayResubscribe)
+    if (idleMs < instance.subscription.intervalMs && !instance.mayResubscribe) {
       return ErrorCode.THROTTLING_QUOTA_EXCEEDED
+    }
     instance.subscription = this.#subscriptionOf(client)
     instance.subscribedAtMs = nowMs
     instance.mayResubscribe = false

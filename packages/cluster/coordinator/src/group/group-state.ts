@@ -90,7 +90,9 @@ export class GroupState {
 
   /** True if an open transaction has written an offset for this group. */
   hasOpenTransaction(group: string): boolean {
-    for (const pending of this.#pending.values()) if (pending.table.hasGroup(group)) return true
+    for (const pending of this.#pending.values()) {
+      if (pending.table.hasGroup(group)) return true
+    }
     return false
   }
 

@@ -14,8 +14,9 @@ interface Members<M> {
 export function requireMember<M>(group: Members<M>, groupId: string, memberId: string, instanceId: string | null): M {
   if (instanceId !== null) {
     const staticMemberId = group.staticMember(instanceId)
-    if (staticMemberId === null)
+    if (staticMemberId === null) {
       throw new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
+    }
     if (staticMemberId !== memberId) {
       throw new GroupError(
         ErrorCode.FENCED_INSTANCE_ID,

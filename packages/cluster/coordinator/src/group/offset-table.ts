@@ -40,7 +40,9 @@ export class OffsetTable {
   /** The number of all offsets. This looks at every topic of every group. */
   count(): number {
     let count = 0
-    for (const topics of this.#groups.values()) for (const partitions of topics.values()) count += partitions.size
+    for (const topics of this.#groups.values()) {
+      for (const partitions of topics.values()) count += partitions.size
+    }
     return count
   }
 

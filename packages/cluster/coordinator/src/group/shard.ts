@@ -130,8 +130,9 @@ export class GroupShard implements Shard<GroupRecord> {
     this.state.replay(offset, record, context.producerId)
     this.#downgrades?.replay(offset, record)
     if (record.kind === 'classic' && record.value === null) this.#unloadGroup(record.group)
-    if (record.kind === 'streams' && !this.state.streams.has(record.group))
+    if (record.kind === 'streams' && !this.state.streams.has(record.group)) {
       this.#scope.streamsSoftState.delete(record.group)
+    }
   }
 
   replayMarker(producerId: number, _producerEpoch: number, committed: boolean): void {
@@ -344,8 +345,9 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   describeStreamsGroup(groupId: string): DescribedStreamsGroup {
-    if (groupId === '')
+    if (groupId === '') {
       return createStreamsGroupDescribeResponseDescribedGroup({ errorCode: ErrorCode.INVALID_GROUP_ID })
+    }
     const group = this.#modernGroup(groupId)
     if (group instanceof StreamsGroup) {
       return group.describeMembers(this.#scope.streamsSoftState.get(groupId)?.configured?.result ?? null)

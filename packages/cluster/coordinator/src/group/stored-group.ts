@@ -70,7 +70,9 @@ export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target
     this: StoredGroup<Metadata, { readonly instanceId: string | null }, Target, Assignment>,
     instanceId: string,
   ): string | null {
-    for (const [memberId, member] of this.members) if (member.instanceId === instanceId) return memberId
+    for (const [memberId, member] of this.members) {
+      if (member.instanceId === instanceId) return memberId
+    }
     return null
   }
 

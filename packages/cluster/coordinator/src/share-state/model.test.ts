@@ -28,7 +28,9 @@ class SlowState {
       const isNewer = deliveryCount > count || (deliveryCount === count && deliveryState > state)
       if (isNewer) this.records.set(offset, `${deliveryState}/${deliveryCount}`)
     }
-    for (const offset of this.records.keys()) if (offset < startOffset) this.records.delete(offset)
+    for (const offset of this.records.keys()) {
+      if (offset < startOffset) this.records.delete(offset)
+    }
   }
 }
 
@@ -92,8 +94,9 @@ it('has the same state as a slow model, also after lost records and moves', () =
         // The log loses what is not committed. Sometimes another shard continues.
         log.length = committed
         model = safe.clone()
-        if (random.below(2) === 0) shard.timeline.revertTo(committed)
-        else {
+        if (random.below(2) === 0) {
+          shard.timeline.revertTo(committed)
+        } else {
           shard = newShard()
           log.forEach(replay)
           shard.timeline.commitTo(committed)

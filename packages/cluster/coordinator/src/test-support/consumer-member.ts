@@ -75,8 +75,11 @@ export class Member {
   /** Revokes partitions first, and takes new ones in another step. */
   follow(): void {
     const revoked = [...this.owned].filter((partition) => !this.#target.has(partition))
-    if (revoked.length > 0) for (const partition of revoked) this.owned.delete(partition)
-    else for (const partition of this.#target) this.owned.add(partition)
+    if (revoked.length > 0) {
+      for (const partition of revoked) this.owned.delete(partition)
+    } else {
+      for (const partition of this.#target) this.owned.add(partition)
+    }
     this.#isReported = false
   }
 

@@ -343,8 +343,9 @@ function resultAfterEnd(
   isRetry: boolean,
 ): ProducerResult {
   const isSameDecision = current.status === (committed ? 'CompleteCommit' : 'CompleteAbort')
-  if (current.status === (committed ? 'PrepareCommit' : 'PrepareAbort'))
+  if (current.status === (committed ? 'PrepareCommit' : 'PrepareAbort')) {
     return failure(ErrorCode.CONCURRENT_TRANSACTIONS)
+  }
   if (!isSameDecision || (hasNewEpoch && !isRetry)) return failure(ErrorCode.INVALID_TXN_STATE)
   if (!hasNewEpoch) return failure(ErrorCode.NONE)
   return current.producerEpoch === MAX_EPOCH ? failure(ErrorCode.PRODUCER_FENCED) : success(current)

@@ -14,6 +14,8 @@ export function contains(all: TopicPartitions, topic: string, index: number): bo
 }
 
 export function containsAll(all: TopicPartitions, some: TopicPartitions): boolean {
-  for (const [topic, indexes] of some) if (!indexes.every((index) => contains(all, topic, index))) return false
+  for (const [topic, indexes] of some) {
+    if (!indexes.every((index) => contains(all, topic, index))) return false
+  }
   return true
 }

@@ -127,14 +127,16 @@ export class AuditLog {
     const key = `${api} ${name} ${principal}`
     if (this.#accesses.has(key) || !this.#options.watchedTopic!(name)) return
     const resource = { type: 'TOPIC', name }
-    if (this.record({ event: 'access', principal, host, api, resource, errors: [], details: {} }))
+    if (this.record({ event: 'access', principal, host, api, resource, errors: [], details: {} })) {
       this.#accesses.set(key, true)
+    }
   }
 
   /** Returns false if the event is dropped. */
   record(init: AuditEventInit): boolean {
-    if (isSuccessfulChange(init) || (init.event === 'export' && init.errors.length === 0))
+    if (isSuccessfulChange(init) || (init.event === 'export' && init.errors.length === 0)) {
       return this.#emit(this.#createEvent(init))
+    }
     const quota = this.#quotaFor(init)
     // Checked first, so that a request with thousands of names stays cheap.
     if (this.#isQuotaExhausted(quota)) {

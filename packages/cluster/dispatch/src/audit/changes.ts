@@ -65,13 +65,15 @@ function pairByResource(
       if (entry === undefined) byResource.set(key, (entry = { resource: own, requested: [], results: [] }))
       return entry
     }
-    for (const item of typeof requested === 'string' ? asList(request[requested]) : requested(request))
+    for (const item of typeof requested === 'string' ? asList(request[requested]) : requested(request)) {
       entryOf(item).requested.push(item)
+    }
     for (const item of asList(response[results])) entryOf(item).results.push(item)
     const flags = request['validateOnly'] === true ? { validateOnly: true } : {}
     for (const entry of byResource.values()) {
-      for (const [errorCode, details] of groupByErrorCode(entry.requested, entry.results, errorCodeOf(response)))
+      for (const [errorCode, details] of groupByErrorCode(entry.requested, entry.results, errorCodeOf(response))) {
         yield { resource: entry.resource, errorCode, details: { ...flags, ...details } }
+      }
     }
   }
 }
@@ -120,8 +122,9 @@ const deletedAcls: Splitter = (request, response) =>
     const result = asList(response['filterResults'])[at] ?? response
     const acls = asList(result['matchingAcls'])
     const resource = resourceOf('ACL', filter['resourceNameFilter'] ?? '')
-    if (acls.length === 0)
+    if (acls.length === 0) {
       return [{ resource, errorCode: errorCodeOf(result), details: { ...filter, matchingAcls: 0 } }]
+    }
     return acls.map((acl) => ({ resource: aclOf(acl), errorCode: errorCodeOf(acl), details: acl }))
   })
 const aclOf = (acl: Fields): AuditResource => resourceOf('ACL', acl['resourceName'])
@@ -151,8 +154,9 @@ function perGroupTopic(results: string): Splitter {
   const split = pairByResource('topics', results, topicOf)
   return function* (request, response, topicName) {
     const resource = resourceOf('GROUP', request['groupId'])
-    for (const { resource: topic, errorCode, details } of split(request, response, topicName))
+    for (const { resource: topic, errorCode, details } of split(request, response, topicName)) {
       yield { resource, errorCode, details: { topic: topic.name, ...details, name: undefined } }
+    }
   }
 }
 
@@ -260,6 +264,7 @@ export function* changesOf(
     isEmpty = false
     yield change
   }
-  if (isEmpty && errorCodeOf(response) !== ErrorCode.NONE)
+  if (isEmpty && errorCodeOf(response) !== ErrorCode.NONE) {
     yield* singleResource('CLUSTER')(request, response, topicName)
+  }
 }

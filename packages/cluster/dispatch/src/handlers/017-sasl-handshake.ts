@@ -21,8 +21,9 @@ export const saslHandshakeHandler: AnyHandler = handler<SaslHandshakeRequest, Sa
   response: SaslHandshakeResponseType,
   handle: ({ mechanism }, call) => {
     const { sasl } = call.connection
-    if (sasl === null || !sasl.acceptsHandshake)
+    if (sasl === null || !sasl.acceptsHandshake) {
       return createSaslHandshakeResponse({ errorCode: ErrorCode.ILLEGAL_SASL_STATE })
+    }
     const { mechanisms } = sasl
     sasl.isHeaderless = call.apiVersion === 0
     if (sasl.begin(mechanism)) return createSaslHandshakeResponse({ mechanisms })

@@ -121,28 +121,34 @@ export class BatchValidator {
   /** Checks that there is one complete batch of magic 2 with a valid size and CRC. */
   #checkFrame(records: Buffer, fromClient: boolean, config: LogConfig, partitionName: string): boolean {
     const size = nextBatch(records, 0)
-    if (size === CORRUPT_BATCH)
+    if (size === CORRUPT_BATCH) {
       return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${partitionName}.`)
-    if (size <= 0)
+    }
+    if (size <= 0) {
       return this.#fail(ErrorCode.INVALID_RECORD, 'Produce requests must have at least one record batch per partition')
-    if (batchMagic(records, 0) !== 2)
+    }
+    if (batchMagic(records, 0) !== 2) {
       return this.#fail(
         ErrorCode.INVALID_RECORD,
         'Produce requests are only allowed to contain record batches with magic version 2',
       )
+    }
     const second = nextBatch(records, size)
-    if (second === CORRUPT_BATCH)
+    if (second === CORRUPT_BATCH) {
       return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${partitionName}.`)
-    if (second > 0)
+    }
+    if (second > 0) {
       return this.#fail(
         ErrorCode.INVALID_RECORD,
         'Produce requests must contain exactly one record batch per partition',
       )
-    if (size < BATCH_HEADER_SIZE)
+    }
+    if (size < BATCH_HEADER_SIZE) {
       return this.#fail(
         ErrorCode.CORRUPT_MESSAGE,
         `Record batch of ${size} bytes is smaller than its header in ${partitionName}.`,
       )
+    }
     const baseOffset = batchBaseOffset(records, 0)
     if (fromClient && baseOffset !== 0) {
       return this.#fail(
@@ -173,8 +179,9 @@ export class BatchValidator {
         `Inconsistent batch offset range [0, ${delta}] and count of records ${count}`,
       )
     }
-    if (isControlBatch(records, 0))
+    if (isControlBatch(records, 0)) {
       return this.#fail(ErrorCode.INVALID_RECORD, 'Clients are not allowed to write control records')
+    }
     const sequence = batchBaseSequence(records, 0)
     if (hasProducerId(records, 0) && sequence < 0) {
       return this.#fail(

@@ -216,8 +216,9 @@ export class LogAppender {
     // A copy of a compacted log can have a gap of any size.
     if (segment.size === 0) return baseOffset - segment.nextOffset > MAX_LEADING_GAP
     if (segment.size > config.segmentBytes - size || !segment.offsetIndex!.canHold(lastOffset)) return true
-    if (segment.offsetIndex!.isFull(config.segmentIndexBytes) || segment.timeIndex!.isFull(config.segmentIndexBytes))
+    if (segment.offsetIndex!.isFull(config.segmentIndexBytes) || segment.timeIndex!.isFull(config.segmentIndexBytes)) {
       return true
+    }
     const rollMs = config.cleanupCompact ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs
     const first = segment.firstTimestamp ?? -1
     const ageMs = first >= 0 ? maxTimestamp - first : this.#log.world.clock.now() - segment.createdMs

@@ -191,8 +191,9 @@ export class LogWriter implements SegmentWriter {
       const request = this.#leaseRequests[0]
       if (request === undefined) return wrote || this.#hasJobs
       // A round writes one segment, but the records before the request may span several.
-      if (log.state === 'online' && log.offsets.writtenOffset < Math.min(request.endOffset, log.offsets.endOffset))
+      if (log.state === 'online' && log.offsets.writtenOffset < Math.min(request.endOffset, log.offsets.endOffset)) {
         return true
+      }
       this.#leaseRequests.shift()
       await request.job()
       return true

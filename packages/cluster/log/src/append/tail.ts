@@ -145,8 +145,9 @@ export class Tail {
   /** The index of the chunk that contains `offset` or the next batch after it. -1 if that batch is not in memory. */
   chunkOf(offset: number): number {
     const { chunks } = this
-    if (chunks.length === 0 || offset < chunks[0]!.baseOffset || offset >= chunks[chunks.length - 1]!.nextOffset)
+    if (chunks.length === 0 || offset < chunks[0]!.baseOffset || offset >= chunks[chunks.length - 1]!.nextOffset) {
       return -1
+    }
     let high = chunks.length - 1
     let low = chunks[high]!.baseOffset <= offset ? high : 0
     while (low < high) {

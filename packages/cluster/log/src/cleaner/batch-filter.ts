@@ -73,8 +73,9 @@ export class BatchFilter {
     if (aborted !== null) this.#aborted.push(aborted)
     if (isNeeded) return 'keep'
     const horizonMs = batchDeleteHorizonMs(buffer, at)
-    if (horizonMs !== NO_TIMESTAMP)
+    if (horizonMs !== NO_TIMESTAMP) {
       return this.#options.nowMs < horizonMs ? 'keep' : headerOnly(buffer, at, mustKeepHeader)
+    }
     this.#selectRetainedRecords(buffer, at, true)
     return this.#retained.count === 0 ? headerOnly(buffer, at, mustKeepHeader) : this.#withHorizon(buffer, at)
   }

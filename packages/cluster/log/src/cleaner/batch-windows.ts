@@ -76,12 +76,14 @@ export class BatchWindows {
         )
       }
       const size = batchSizeInBytes(buffer, at)
-      if (magic !== 2 || size < BATCH_HEADER_SIZE)
+      if (magic !== 2 || size < BATCH_HEADER_SIZE) {
         throw this.#corruptionError(this.#positionOf(at), 'no valid batch header at this position')
+      }
       if (at + size > this.#filled) break
       if (!isCrcValid(buffer, at, size)) throw this.#corruptionError(this.#positionOf(at), 'the checksum is wrong')
-      if (batchBaseOffset(buffer, at) <= this.#lastOffset)
+      if (batchBaseOffset(buffer, at) <= this.#lastOffset) {
         throw this.#corruptionError(this.#positionOf(at), 'offsets are not increasing')
+      }
       this.#lastOffset = batchLastOffset(buffer, at)
       at += size
     }
@@ -91,8 +93,9 @@ export class BatchWindows {
   /** The first batch is larger than the buffer, or the file ends within it. */
   #growBuffer(): void {
     const size = this.#filled < BATCH_HEADER_SIZE ? Infinity : batchSizeInBytes(this.buffer, 0)
-    if (this.#positionOf(size) > this.#segment.size)
+    if (this.#positionOf(size) > this.#segment.size) {
       throw this.#corruptionError(this.#positionOf(0), 'the batch is incomplete')
+    }
     const larger = Buffer.allocUnsafeSlow(size)
     this.buffer.copy(larger, 0, 0, this.#filled)
     this.buffer = larger

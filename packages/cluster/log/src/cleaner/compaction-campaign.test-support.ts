@@ -183,7 +183,9 @@ class Case {
     check(result.errorCode === 0, `${this.#name}: ${result.errorMessage}`)
     this.#producers.add(producerId)
     this.#markers.push(result.baseOffset)
-    if (committed) for (const record of this.#open.get(producerId) ?? []) record.isCommitted = true
+    if (committed) {
+      for (const record of this.#open.get(producerId) ?? []) record.isCommitted = true
+    }
     this.#open.delete(producerId)
   }
 
@@ -301,8 +303,9 @@ class Case {
     const writing = new Set<number>()
     for (const batch of await this.#clock.drive(readBatches(this.#log))) {
       const producerId = batchProducerId(batch, 0)
-      if (!isControlBatch(batch, 0)) writing.add(producerId)
-      else if (batchRecordCount(batch, 0) > 0) {
+      if (!isControlBatch(batch, 0)) {
+        writing.add(producerId)
+      } else if (batchRecordCount(batch, 0) > 0) {
         check(writing.delete(producerId), `${this.#name}: a marker remains, but its transaction has no records`)
       }
     }

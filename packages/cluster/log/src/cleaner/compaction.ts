@@ -197,8 +197,9 @@ function addKeys(
   budget: LoopBudget,
 ): boolean {
   const lastOffset = batchLastOffset(buffer, at)
-  if (isControlBatch(buffer, at)) transactions.end(buffer, at)
-  else if (!transactions.isAborted(buffer, at) && lastOffset >= firstDirtyOffset) {
+  if (isControlBatch(buffer, at)) {
+    transactions.end(buffer, at)
+  } else if (!transactions.isAborted(buffer, at) && lastOffset >= firstDirtyOffset) {
     cursor.open(buffer, at)
     while (cursor.next()) {
       const { bytes, keyStart, keyLength, offset } = cursor

@@ -142,7 +142,9 @@ export class LogCleaner {
         world.logger.log('error', 'this partition cannot be compacted; the next attempt is after a restart', fields)
       } else if (isNoSpace(error)) {
         world.logger.log('warn', 'the disk has no space to compact this partition; trying again later', fields)
-      } else ignoreDiskError(error as Error)
+      } else {
+        ignoreDiskError(error as Error)
+      }
       return false
     }
   }

@@ -107,11 +107,12 @@ export class LossLedger {
 
   remove(partition: string, matches: (entry: LossEntry) => boolean): void {
     const entries = this.of(partition)
-    if (entries.some(matches))
+    if (entries.some(matches)) {
       this.#set(
         partition,
         entries.filter((entry) => !matches(entry)),
       )
+    }
   }
 
   /** Resolves to false on a full disk, and the next call tries again. Throws DiskError for other errors. */

@@ -34,18 +34,21 @@ export async function readMetaProperties(disk: Disk, logDir: string): Promise<Me
   if (bytes === null) return null
   const properties = parseProperties(bytes.toString('latin1'))
   const version = properties.get('version')
-  if (version !== '0' && version !== '1')
+  if (version !== '0' && version !== '1') {
     throw new Error(`${path}: version is ${version ?? 'missing'}, expected 0 or 1`)
+  }
   const nodeKey = version === '0' ? 'broker.id' : 'node.id'
   const nodeId = properties.get(nodeKey) ?? (version === '0' ? (properties.get('node.id') ?? '-1') : undefined)
   const clusterId = properties.get('cluster.id')
   if (clusterId === undefined) throw new Error(`${path}: cluster.id is missing`)
-  if (nodeId === undefined || !/^-?\d{1,10}$/.test(nodeId))
+  if (nodeId === undefined || !/^-?\d{1,10}$/.test(nodeId)) {
     throw new Error(`${path}: ${nodeKey} is ${nodeId ?? 'missing'}, expected a number`)
+  }
   const directoryId = properties.get('directory.id')
   const uuid = directoryId === undefined ? null : parseUuid(directoryId)
-  if (directoryId !== undefined && uuid === null)
+  if (directoryId !== undefined && uuid === null) {
     throw new Error(`${path}: directory.id is ${directoryId}, expected a UUID`)
+  }
   return {
     version: version === '0' ? 0 : 1,
     clusterId,

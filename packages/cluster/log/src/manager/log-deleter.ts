@@ -44,7 +44,9 @@ export class LogDeleter {
       logsByDir,
       async ([dir, logs]) => await this.#closeAndRenameIn(dir, logs, suffix, onRenamed),
     )
-    for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+    for (const result of await Promise.allSettled(work)) {
+      if (result.status === 'rejected') throw result.reason
+    }
   }
 
   /** Removes a directory that was renamed. */

@@ -426,7 +426,9 @@ export class LogManager {
     scheduler.every(options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () => this.#runRetention())
     scheduler.every(READ_BUFFER_EXPIRY_MS, async () => this.limits.readBuffers?.clear())
     scheduler.every(FULL_DISK_CHECK_MS, async () => {
-      for (const { state } of this.logs()) if (state === 'full') return await this.#runRetention()
+      for (const { state } of this.logs()) {
+        if (state === 'full') return await this.#runRetention()
+      }
     })
     for (const dir of this.dirs) {
       scheduler.every(FREE_SPACE_CHECK_MS, async () => {
@@ -468,7 +470,9 @@ export class LogManager {
 
   /** Runs retention and compaction immediately, for a test that has advanced the clock. */
   async skipTime(): Promise<void> {
-    for (const log of this.logs()) if (log.config.cleanupCompact) await log.rollIfDue()
+    for (const log of this.logs()) {
+      if (log.config.cleanupCompact) await log.rollIfDue()
+    }
     await this.#runRetention()
     await this.#cleaner.runNow()
   }
@@ -551,15 +555,18 @@ export class LogManager {
     for (const path of deleted) this.#deleter.removeLater(dir, path, 0)
     await forEachConcurrently(partitions, CONCURRENT_LOADS, async (found) => {
       this.#logs.names.add(found.name)
-      if (withheld.includes(found.name)) this.#checkpoints.pin({ ...found, dir })
-      else if (
+      if (withheld.includes(found.name)) {
+        this.#checkpoints.pin({ ...found, dir })
+      } else if (
         dir.cleanShutdown !== null &&
         this.losses.of(found.name).length === 0 &&
         this.#options.mayOpenLater?.(found) === true
       ) {
         this.#logs.unopened.set(found.name, { ...found, dir })
         this.#logs.count(dir, 1)
-      } else await this.#loadOne(dir, found)
+      } else {
+        await this.#loadOne(dir, found)
+      }
     })
     for (const found of missing) {
       if (this.#isIrreplaceable(found)) await this.#loadOne(dir, found)

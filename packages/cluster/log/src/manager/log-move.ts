@@ -155,8 +155,9 @@ export class LogMove {
       await source.close()
     }
     if (!segment.finished || this.#copiedSizes.get(segment) !== segment.size) return
-    for (const suffix of SEGMENT_SUFFIXES)
+    for (const suffix of SEGMENT_SUFFIXES) {
       if (suffix !== LOG_SUFFIX) await this.#copyFile(segmentFileName(segment.baseOffset, suffix))
+    }
     if (this.#restartIfTruncated()) return
     for (const suffix of SEGMENT_SUFFIXES) this.#completedFiles.add(segmentFileName(segment.baseOffset, suffix))
   }
@@ -201,8 +202,12 @@ export class LogMove {
         .filter((name) => !name.endsWith(DELETED_SUFFIX) && !name.endsWith(CLEANED_SUFFIX)),
     )
     const copied = new Set(segments.all.map(({ baseOffset }) => segmentFileName(baseOffset, LOG_SUFFIX)))
-    for (const name of names) if (!copied.has(name) && !this.#completedFiles.has(name)) await this.#copyFile(name)
-    for (const { name } of await disk.list(futureDir)) if (!names.has(name)) await disk.remove(`${futureDir}/${name}`)
+    for (const name of names) {
+      if (!copied.has(name) && !this.#completedFiles.has(name)) await this.#copyFile(name)
+    }
+    for (const { name } of await disk.list(futureDir)) {
+      if (!names.has(name)) await disk.remove(`${futureDir}/${name}`)
+    }
     await disk.syncDir(futureDir)
   }
 

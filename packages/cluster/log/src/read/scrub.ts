@@ -58,7 +58,9 @@ export class Scrubber {
     const logs = [...this.#logs()]
     // A pass may outlast the process, so each one starts at a random log to ensure that all get scrubbed.
     const first = random.bytes(4).readUInt32BE() % Math.max(1, logs.length)
-    for (const log of [...logs.slice(first), ...logs.slice(0, first)]) if (!this.#stopped) await log.scrub(throttle)
+    for (const log of [...logs.slice(first), ...logs.slice(0, first)]) {
+      if (!this.#stopped) await log.scrub(throttle)
+    }
     this.#passes.mark(1)
   }
 }

@@ -163,7 +163,9 @@ function firstRecord(
     if (messageCodec(chunk, at) !== CompressionCodec.NONE) log.budget.spend(READ_LIMITS.bytes)
   } else {
     cursor.open(chunk, at)
-    while (found === undefined && cursor.next()) if (matches(cursor)) found = cursor
+    while (found === undefined && cursor.next()) {
+      if (matches(cursor)) found = cursor
+    }
     log.budget.spend(cursor.work)
     // The record is in a batch that exceeds the limits. A consumer that starts at its first offset misses nothing.
     if (cursor.tooLarge || cursor.hasTooManyHeaders) {

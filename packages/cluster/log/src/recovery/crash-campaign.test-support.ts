@@ -55,9 +55,11 @@ async function sampleLog(seed: number, count: number): Promise<{ bytes: Buffer; 
     const values = Array.from({ length: 1 + random.below(4) }, (_, n) => text(random, 20 + random.below(300), i, n))
     const kind = random.below(6)
     const producer = random.below(3)
-    if (kind === 0) log.append(batch(values), options)
-    else if (kind === 1) log.append(batch(values, { codec: CompressionCodec.GZIP }), options)
-    else if (kind === 5) {
+    if (kind === 0) {
+      log.append(batch(values), options)
+    } else if (kind === 1) {
+      log.append(batch(values, { codec: CompressionCodec.GZIP }), options)
+    } else if (kind === 5) {
       const marker = {
         producerId: 100 + producer,
         producerEpoch: 0,
@@ -190,8 +192,9 @@ async function flipOne(
   const at = (bit >> 3) - start
   if (at < 8 || (at >= 12 && at < 16)) {
     // The CRC does not cover base offset and epoch. A change is found only if it contradicts the neighboring batches.
-    if (log.state === 'corrupt') tally.corrupt++
-    else {
+    if (log.state === 'corrupt') {
+      tally.corrupt++
+    } else {
       const epoch = damaged.readInt32BE(start + 12)
       const next = batches[index + 1]?.readInt32BE(12) ?? Infinity
       const plausible = epoch >= (batches[index - 1]?.readInt32BE(12) ?? -1) && epoch <= next

@@ -62,8 +62,9 @@ export async function makeSample(): Promise<Files> {
   const walk = async (path: string): Promise<void> => {
     for (const entry of await disk.list(path)) {
       const inner = `${path}/${entry.name}`
-      if (entry.isDirectory) await walk(inner)
-      else {
+      if (entry.isDirectory) {
+        await walk(inner)
+      } else {
         const file = await disk.open(inner, 'read')
         const bytes = Buffer.alloc(file.openedSize)
         await file.read(bytes, 0)
@@ -135,8 +136,9 @@ export async function observe(files: Files): Promise<Observed | null> {
     seen[`aborted at ${offset}`] = JSON.stringify(log.abortedTransactions(offset, offset + 2))
     seen[`epoch of ${offset}`] = String(log.epochForOffset(offset))
   }
-  for (let epoch = 0; epoch < 14; epoch += 2)
+  for (let epoch = 0; epoch < 14; epoch += 2) {
     seen[`end of epoch ${epoch}`] = JSON.stringify(log.endOffsetForEpoch(epoch))
+  }
   for (let time = TIME - 150; time < TIME + 3300; time += 250) {
     seen[`time ${time}`] = JSON.stringify(await log.offsetForTimestamp(time))
   }
@@ -200,8 +202,9 @@ export async function damageFile(
       throw new Error(`${path}, ${name}: ${question}: ${seen[question]} instead of ${before[question]}`)
     }
   }
-  for (const damaged of [...damagesOf(bytes, step)].filter(isCovered))
+  for (const damaged of [...damagesOf(bytes, step)].filter(isCovered)) {
     await findAnomaly(`${damaged.length} bytes, ${damaged.toString('hex')}`, damaged)
+  }
   return tally
 }
 

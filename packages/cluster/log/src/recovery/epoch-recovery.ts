@@ -64,8 +64,9 @@ export class EpochRecovery {
       const file = await disk.open(segment.path(dir, LOG_SUFFIX), 'read')
       try {
         await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, at) => {
-          if (batchMagic(buffer, at) === 2)
+          if (batchMagic(buffer, at) === 2) {
             this.epochs.assign(batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at))
+          }
         })
       } finally {
         await file.close()

@@ -188,8 +188,9 @@ it('copies of truncated tails share a budget and expire, unlike those of committ
   const scene = await withRecords([LARGE], { retentionMs: -1 })
   scene.sim.capacityBytes = 20_000_000
   const copies: string[] = []
-  for (const isTail of [false, true, true, true])
+  for (const isTail of [false, true, true, true]) {
     copies.push(await scene.clock.drive(scene.log.preserveFrom(0, { isTail })))
+  }
   const exists = (): boolean[] => copies.map((dir) => scene.sim.paths().some((path) => path.startsWith(dir)))
   expect(exists()).toEqual([true, false, true, true])
   await scene.clock.drive(scene.manager.shutdown(7))

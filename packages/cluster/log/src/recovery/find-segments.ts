@@ -30,8 +30,9 @@ export async function findSegments(
     if (next !== undefined) seal(segment, next)
     if (!(await loadAborted(files, segment))) damaged.add(segment)
     const listed = listedByBase.get(base)
-    if (listed?.size === segment.size && listed.abortedChecksum !== abortedChecksum(segment.aborted))
+    if (listed?.size === segment.size && listed.abortedChecksum !== abortedChecksum(segment.aborted)) {
       damaged.add(segment)
+    }
     segments.push(segment)
   }
   return { segments, damaged }

@@ -37,14 +37,17 @@ async function stopped(stop: string, seed = 1): Promise<TestWorld> {
   log.updateHighWatermark(14)
   await world.clock.drive(manager.shutdown(1))
   if (stop === 'unclean') {
-    for (const name of ['.kafka_cleanshutdown', 'recovery-point-offset-checkpoint', 'replication-offset-checkpoint'])
+    for (const name of ['.kafka_cleanshutdown', 'recovery-point-offset-checkpoint', 'replication-offset-checkpoint']) {
       world.sim.deleteAtRest(`/logs/${name}`)
+    }
   }
   return world
 }
 
 function deleteAll(disk: SimDisk, pattern: RegExp): void {
-  for (const path of disk.paths()) if (pattern.test(path)) disk.deleteAtRest(path)
+  for (const path of disk.paths()) {
+    if (pattern.test(path)) disk.deleteAtRest(path)
+  }
 }
 
 /** `isProven`: compaction cannot explain it, even without the inventory of a clean shutdown. */
@@ -132,8 +135,9 @@ it('the copy of a compacted log is no damage, also if the topic is not compacted
   const manager = await start(world)
   const log = manager.get('t', 0)!
   await world.clock.drive(log.truncateFullyAndStartAt(20))
-  for (let i = 1; i < 14; i++)
+  for (let i = 1; i < 14; i++) {
     log.append(batch([VALUE], { baseOffset: 20 + 3 * i, leaderEpoch: 0 }), { origin: 'raft', leaderEpoch: 0 })
+  }
   await world.clock.settle()
   log.updateHighWatermark(log.endOffset)
   await world.clock.drive(manager.shutdown(1))
@@ -148,8 +152,9 @@ it('a copied batch can follow a gap that the index of an empty segment cannot ho
   const log = manager.get('t', 0)!
   await world.clock.drive(log.truncateFullyAndStartAt(20))
   const far = 2 ** 33
-  for (const baseOffset of [far, far + 1])
+  for (const baseOffset of [far, far + 1]) {
     log.append(batch([VALUE], { baseOffset, leaderEpoch: 0 }), { origin: 'raft', leaderEpoch: 0 })
+  }
   await world.clock.settle()
   log.updateHighWatermark(log.endOffset)
   await world.clock.drive(manager.shutdown(1))

@@ -83,8 +83,9 @@ export async function restoreListed(
     const from = Math.max(baseOffset, start)
     if (to === undefined || to <= from) continue
     // `findGaps` reports a segment whose indexes remain. Files copied from another replica may be divided differently.
-    if (previous !== undefined && (files.has(baseOffset, TIME_INDEX_SUFFIX) || (await covers(files, previous, from))))
+    if (previous !== undefined && (files.has(baseOffset, TIME_INDEX_SUFFIX) || (await covers(files, previous, from)))) {
       continue
+    }
     await files.addEmpty(segmentFileName(from, LOG_SUFFIX))
     gaps.push({ problem: `the segments from offset ${from} to ${to} are missing`, mayBeCompaction: false, gapEnd: to })
   }

@@ -25,7 +25,9 @@ import type { PartitionFiles } from './partition-files.ts'
  */
 export async function finishSwaps(files: PartitionFiles): Promise<void> {
   const unfinished = Math.min(...[...files.names].filter((name) => name.endsWith(CLEANED_SUFFIX)).map(offsetIn))
-  for (const swap of swapsIn(files)) if (offsetIn(swap) >= unfinished) await files.remove(swap)
+  for (const swap of swapsIn(files)) {
+    if (offsetIn(swap) >= unfinished) await files.remove(swap)
+  }
   for (const swap of swapsIn(files)) {
     const base = offsetOfFileName(targetOf(swap), LOG_SUFFIX)
     if (base !== null) await removeCovered(files, swap, base)
@@ -61,7 +63,9 @@ async function removeCovered(files: PartitionFiles, swap: string, base: number):
   } finally {
     await file.close()
   }
-  for (const other of files.offsetsOf(LOG_SUFFIX)) if (other >= base && other < end) await files.removeSegment(other)
+  for (const other of files.offsetsOf(LOG_SUFFIX)) {
+    if (other >= base && other < end) await files.removeSegment(other)
+  }
 }
 
 /** Removes files that were marked for deletion, and unfinished files. */

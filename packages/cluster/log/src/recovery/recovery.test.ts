@@ -49,7 +49,9 @@ describe.each(starts)('after a %s stop', (stop, options) => {
     '%s files may be missing',
     async (suffix) => {
       const { world, values } = await closedLog()
-      for (const path of world.sim.paths()) if (path.endsWith(suffix)) world.sim.deleteAtRest(path)
+      for (const path of world.sim.paths()) {
+        if (path.endsWith(suffix)) world.sim.deleteAtRest(path)
+      }
       const log = await openLog(world, options)
       expect(await readValues(log)).toEqual(values)
       expect(log.activeProducers()[0]!.lastSequence).toBe(29)
@@ -146,7 +148,9 @@ describe.each(starts)('a log that begins beyond 2^31, after a %s stop', (_name, 
     'may lack %s',
     async (suffix) => {
       const { world, values } = await closedLog(FAR)
-      for (const path of world.sim.paths()) if (path.endsWith(suffix)) world.sim.deleteAtRest(path)
+      for (const path of world.sim.paths()) {
+        if (path.endsWith(suffix)) world.sim.deleteAtRest(path)
+      }
       const log = await openLog(world, options)
       expect(log.state).toBe('online')
       expect(await readValues(log)).toEqual(values)
@@ -240,7 +244,9 @@ describe('a log is refused', () => {
 
   it('if damage prevents it from rebuilding the producer state', async () => {
     const { world } = await closedLog()
-    for (const path of world.sim.paths()) if (path.endsWith('.snapshot')) world.sim.deleteAtRest(path)
+    for (const path of world.sim.paths()) {
+      if (path.endsWith('.snapshot')) world.sim.deleteAtRest(path)
+    }
     world.sim.truncateAtRest(segmentPaths(world)[0]!, 100)
     expect((await openLog(world, { ...SMALL, recoveryPoint: 30 })).state).toBe('corrupt')
   })

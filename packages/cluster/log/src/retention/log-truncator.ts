@@ -100,7 +100,9 @@ export class LogTruncator {
     await log.options.persistLogStart?.(log.offsets)
     if (epochs.length === 0) return
     await log.writeProducerSnapshot(offset, encodeProducerSnapshot(producers))
-    for (const { epoch, startOffset } of epochs) if (startOffset < offset) log.epochs.assign(epoch, startOffset)
+    for (const { epoch, startOffset } of epochs) {
+      if (startOffset < offset) log.epochs.assign(epoch, startOffset)
+    }
     log.epochs.truncateFromStart(logStartOffset)
     await log.writeEpochs()
   }

@@ -43,8 +43,9 @@ function roundTrip(vector: Vector): string {
       const index = new TimeIndex(vector.baseOffset!)
       for (const entry of vector.entries!) index.maybeAppend(entry['timestamp']!, entry['offset']!)
       const parsed = TimeIndex.parse(bytes, vector.baseOffset!, 2 ** 40)!
-      for (const entry of vector.entries!)
+      for (const entry of vector.entries!) {
         expect(parsed.offsetAt(parsed.slotBelow(entry['timestamp']! + 1))).toBeGreaterThanOrEqual(1000)
+      }
       return index.content().toString('hex')
     }
     case 'transaction-index': {

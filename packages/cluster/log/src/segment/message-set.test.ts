@@ -148,8 +148,11 @@ describe('segments of magic 0 and 1', () => {
     const before = indexes()
     expect(before.filter((line) => line.endsWith(' ')).length).toBe(2)
     const next = later(world)
-    if (stop === 'unclean')
-      for (const path of world.sim.paths()) if (path.endsWith('index')) world.sim.deleteAtRest(path)
+    if (stop === 'unclean') {
+      for (const path of world.sim.paths()) {
+        if (path.endsWith('index')) world.sim.deleteAtRest(path)
+      }
+    }
     const again = await opened(next, {}, stop === 'clean' ? { cleanShutdown: true, recoveryPoint: 42 } : {})
     expect(await next.clock.drive(readValues(again))).toEqual([...VALUES, 'v40', 'v41'])
     await next.clock.drive(again.close())

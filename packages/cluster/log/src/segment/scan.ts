@@ -244,6 +244,8 @@ function startOfSearch(rest: Buffer): number {
 }
 
 export function isZero(buffer: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to; at++) if (buffer[at] !== 0) return false
+  for (let at = from; at < to; at++) {
+    if (buffer[at] !== 0) return false
+  }
   return true
 }

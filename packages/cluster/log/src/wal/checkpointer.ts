@@ -54,7 +54,9 @@ export class Checkpointer {
       // One flush at a time disturbs group commits least. The concurrency rises as the checkpoint falls behind.
       const round = segments.splice(0, this.#files.length ** 2)
       const flushes = round.map(async (segment) => {
-        if (await segment.checkpoint()) for (const file of files) file.segments.delete(segment)
+        if (await segment.checkpoint()) {
+          for (const file of files) file.segments.delete(segment)
+        }
       })
       await Promise.all(flushes)
     }

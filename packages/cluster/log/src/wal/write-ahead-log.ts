@@ -203,7 +203,9 @@ export class WriteAheadLog {
       // This includes ENOSPC from a flush: the kernel may have dropped entries that followers have already fetched.
       this.#fail(error as Error)
     } finally {
-      for (const { source } of entries) if (source.isCommitting) source.onCommitFailed()
+      for (const { source } of entries) {
+        if (source.isCommitting) source.onCommitFailed()
+      }
     }
   }
 

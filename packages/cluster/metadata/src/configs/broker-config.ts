@@ -171,7 +171,11 @@ export class BrokerConfig {
     const map = parseProtocolMap(this.text('listener.security.protocol.map')!)
     if (this.properties.has('listener.security.protocol.map')) return map
     const secured = this.list('listeners').some((entry) => /^(SSL|SASL_PLAINTEXT|SASL_SSL):/i.test(entry.trim()))
-    if (!secured) for (const name of this.controllerListenerNames) if (!map.has(name)) map.set(name, 'PLAINTEXT')
+    if (!secured) {
+      for (const name of this.controllerListenerNames) {
+        if (!map.has(name)) map.set(name, 'PLAINTEXT')
+      }
+    }
     return map
   }
 

@@ -34,8 +34,9 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
       `Tiered Storage functionality is disabled in the broker. Topic ${topic} cannot be configured with remote log storage. Set ottla.remote.storage on all brokers and controllers.`,
     )
   }
-  if (topic === REMOTE_LOG_METADATA_TOPIC)
+  if (topic === REMOTE_LOG_METADATA_TOPIC) {
     throw new ConfigError(`${topic} describes the remote segments, so it must stay local.`)
+  }
   if (isCompacted) {
     throw new ConfigError(
       'Remote log storage only supports topics with cleanup.policy=delete or an empty cleanup.policy.',

@@ -142,7 +142,9 @@ export class ConfigResolver {
   describeBroker(): ConfigEntry[] {
     const { staticBroker, dynamicBroker, dynamicDefault } = this.#layers()
     const names = new Set(publicDefinitions(brokerConfigs.values()).map((definition) => definition.name))
-    for (const layer of [staticBroker, dynamicDefault, dynamicBroker]) for (const name of layer.keys()) names.add(name)
+    for (const layer of [staticBroker, dynamicDefault, dynamicBroker]) {
+      for (const name of layer.keys()) names.add(name)
+    }
     return [...names].sort().map((name) => this.#describeBrokerConfig(name, false))
   }
 
@@ -205,8 +207,9 @@ export class ConfigResolver {
     const add = (source: number, valueOf: (name: string) => string | null | undefined) => {
       for (const synonym of names) {
         const value = valueOf(synonym) ?? null
-        if (value !== null)
+        if (value !== null) {
           found.push({ name: synonym, value: sensitive ? null : withoutUrlCredentials(name, value), source })
+        }
       }
     }
     add(ConfigSource.DYNAMIC_BROKER, (synonym) => dynamicBroker.get(synonym))

@@ -53,7 +53,9 @@ export class AclsDelta {
   }
 
   finishSnapshot(): void {
-    for (const id of this.image.acls.keys()) if (!this.changes.has(id)) this.changes.set(id, null)
+    for (const id of this.image.acls.keys()) {
+      if (!this.changes.has(id)) this.changes.set(id, null)
+    }
   }
 
   apply(): AclsImage {

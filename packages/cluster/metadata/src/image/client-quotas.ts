@@ -66,7 +66,9 @@ export class ClientQuotasDelta {
   finishSnapshot(): void {
     for (const { entity, quotas } of this.image.entities.values()) {
       const { changes } = this.#getOrCreate(entity)
-      for (const key of quotas.keys()) if (!changes.has(key)) changes.set(key, null)
+      for (const key of quotas.keys()) {
+        if (!changes.has(key)) changes.set(key, null)
+      }
     }
   }
 

@@ -241,7 +241,9 @@ export class ClusterDelta {
 
   /** Call this after all records of a snapshot: nodes without a record are removed. */
   finishSnapshot(): void {
-    for (const id of this.image.brokers.keys()) if (!this.changedBrokers.has(id)) this.changedBrokers.set(id, null)
+    for (const id of this.image.brokers.keys()) {
+      if (!this.changedBrokers.has(id)) this.changedBrokers.set(id, null)
+    }
     for (const id of this.image.controllers.keys()) {
       if (!this.changedControllers.has(id)) this.changedControllers.set(id, null)
     }

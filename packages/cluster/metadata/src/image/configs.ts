@@ -82,7 +82,9 @@ export class ConfigurationsDelta {
   finishSnapshot(): void {
     for (const { resource, data } of this.image.resources.values()) {
       const { changes } = this.#getOrCreate(resource)
-      for (const name of data.keys()) if (!changes.has(name)) changes.set(name, null)
+      for (const name of data.keys()) {
+        if (!changes.has(name)) changes.set(name, null)
+      }
     }
   }
 

@@ -54,7 +54,9 @@ export class DelegationTokenDelta {
   }
 
   finishSnapshot(): void {
-    for (const id of this.image.tokens.keys()) if (!this.changes.has(id)) this.changes.set(id, null)
+    for (const id of this.image.tokens.keys()) {
+      if (!this.changes.has(id)) this.changes.set(id, null)
+    }
   }
 
   apply(): DelegationTokenImage {

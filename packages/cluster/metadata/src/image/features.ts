@@ -63,7 +63,9 @@ export class FeaturesDelta {
   }
 
   finishSnapshot(): void {
-    for (const name of this.image.finalized.keys()) if (!this.changes.has(name)) this.changes.set(name, null)
+    for (const name of this.image.finalized.keys()) {
+      if (!this.changes.has(name)) this.changes.set(name, null)
+    }
   }
 
   apply(): FeaturesImage {

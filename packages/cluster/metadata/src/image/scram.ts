@@ -60,7 +60,9 @@ export class ScramDelta {
   finishSnapshot(): void {
     for (const [mechanism, users] of this.image.mechanisms) {
       const changes = this.#getOrCreate(mechanism)
-      for (const user of users.keys()) if (!changes.has(user)) changes.set(user, null)
+      for (const user of users.keys()) {
+        if (!changes.has(user)) changes.set(user, null)
+      }
     }
   }
 

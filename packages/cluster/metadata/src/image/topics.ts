@@ -318,7 +318,9 @@ export class TopicsDelta {
   }
 
   finishSnapshot(): void {
-    for (const id of this.image.topicsById.keys()) if (!this.changedTopics.has(id)) this.deletedTopicIds.add(id)
+    for (const id of this.image.topicsById.keys()) {
+      if (!this.changedTopics.has(id)) this.deletedTopicIds.add(id)
+    }
   }
 
   topicChanged(id: Uuid): boolean {
@@ -338,9 +340,11 @@ export class TopicsDelta {
     for (const delta of this.changedTopics.values()) {
       for (const [partition, registration] of delta.changedPartitions) {
         const local = { topic: delta.name, topicId: delta.id, partition, registration }
-        if (registration.leader === brokerId) leaders.push(local)
-        else if (registration.replicas.includes(brokerId)) followers.push(local)
-        else if (delta.image.partitions.get(partition)?.replicas.includes(brokerId) === true) {
+        if (registration.leader === brokerId) {
+          leaders.push(local)
+        } else if (registration.replicas.includes(brokerId)) {
+          followers.push(local)
+        } else if (delta.image.partitions.get(partition)?.replicas.includes(brokerId) === true) {
           deletes.push({ topic: delta.name, topicId: delta.id, partition })
         }
       }

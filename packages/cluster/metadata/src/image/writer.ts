@@ -47,8 +47,9 @@ function applySorted<K, V>(
   const after = new Map(before)
   let hasNewKeys = false
   for (const [key, value] of changes) {
-    if (value === null) after.delete(key)
-    else {
+    if (value === null) {
+      after.delete(key)
+    } else {
       hasNewKeys ||= !after.has(key)
       after.set(key, value)
     }

@@ -59,8 +59,12 @@ export class Fetchers {
   /** Replaces the set of partitions to fetch. */
   assign(partitions: readonly MirroredPartition[]): void {
     const assigned = new Set(partitions)
-    for (const current of this.#copies.keys()) if (!assigned.has(current)) this.#copies.delete(current)
-    for (const one of assigned) if (!this.#copies.has(one)) this.#copies.set(one, new PartitionCopy(one, this.#clock))
+    for (const current of this.#copies.keys()) {
+      if (!assigned.has(current)) this.#copies.delete(current)
+    }
+    for (const one of assigned) {
+      if (!this.#copies.has(one)) this.#copies.set(one, new PartitionCopy(one, this.#clock))
+    }
     this.#dispatch.wake()
   }
 
@@ -86,7 +90,9 @@ export class Fetchers {
         else if (!this.#activeSourceBrokers.has(found.leader)) void this.#fetchFrom(source, found.leader)
       }
     } catch (error) {
-      for (const copy of ready) if (!copy.isFetching) copy.failed(error as Error)
+      for (const copy of ready) {
+        if (!copy.isFetching) copy.failed(error as Error)
+      }
     }
     return DISPATCH_INTERVAL_MS
   }
@@ -128,9 +134,11 @@ export class Fetchers {
     for (const copy of this.#copies.values()) {
       const found = copy.mirrored.isCopying ? leaderOf(engine, copy.mirrored) : null
       if (found === null || found instanceof Error || found.leader !== brokerId) continue
-      if (copy.isReady)
+      if (copy.isReady) {
         targets.push({ copy, offset: copy.fetchOffset(found.leaderEpoch), leaderEpoch: found.leaderEpoch })
-      else if (copy.mirrored.blockedReason === null) isComplete = false
+      } else if (copy.mirrored.blockedReason === null) {
+        isComplete = false
+      }
     }
     // Rotate the partitions for fairness, because the source fills a response in request order.
     const first = this.#rotation++ % Math.max(1, targets.length)
@@ -204,11 +212,12 @@ function leaderOf({ metadata }: Engine, { partition, topicState }: MirroredParti
     return new Error(`the source cluster id changed from ${topicState.sourceClusterId} to ${metadata.clusterId}`)
   }
   const info = metadata.topic(topic)
-  if (info === null)
+  if (info === null) {
     return brokerError(metadata.topicError(topic) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null, {
       request: 'Metadata of the source',
       topic,
     })
+  }
   if (topicState.sourceTopicId !== ZERO_UUID && info.id !== topicState.sourceTopicId) {
     const remedy = `To copy the new one, run: ottla topic delete ${topic}`
     return new Error(`the topic of the source was deleted and created again. The mirror keeps its records. ${remedy}`)

@@ -60,12 +60,15 @@ export class PartitionCopy {
     const { mirrored } = this
     const { topic, index: partition } = mirrored.partition
     if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#handleOutOfRange(offset, source)
-    if (data.errorCode !== ErrorCode.NONE)
+    if (data.errorCode !== ErrorCode.NONE) {
       throw brokerError(data.errorCode, null, { request: 'Fetch', topic, partition })
+    }
     const records = wholeBatches(toSingleBuffer(data.records ?? []))
-    if (this.#sourceStart !== null)
+    if (this.#sourceStart !== null) {
       await this.#startAt(Math.min(offset, records.length > 0 ? batchBaseOffset(records, 0) : offset))
-    else if (offset < mirrored.log.endOffset) await this.#checkForDivergence(records, data.highWatermark)
+    } else if (offset < mirrored.log.endOffset) {
+      await this.#checkForDivergence(records, data.highWatermark)
+    }
     if (!mirrored.isCopying) return
     this.#append(records)
     this.#verifiedSourceEpoch = sourceEpoch
@@ -87,19 +90,22 @@ export class PartitionCopy {
   async #handleOutOfRange(offset: number, source: Kafka): Promise<void> {
     const { partition, log } = this.mirrored
     const [found] = await source.admin().offsets.list({ topic: partition.topic, partition: partition.index }, 'start')
-    if (found!.offset > offset) this.#sourceStart = found!.offset
-    else
+    if (found!.offset > offset) {
+      this.#sourceStart = found!.offset
+    } else {
       throw new DivergenceError(
         `the source has lost records: it ends before offset ${log.endOffset}, where the mirror ends`,
       )
+    }
   }
 
   /** Empties the local log and restarts it at `offset`, because the source has deleted all earlier records. */
   async #startAt(offset: number): Promise<void> {
     const { endOffset } = this.mirrored.log
     if (offset <= endOffset) return
-    if (endOffset > 0)
+    if (endOffset > 0) {
       this.mirrored.gap = `the source deleted the offsets ${endOffset} to ${offset - 1} before they were copied`
+    }
     await this.mirrored.truncate((log) => log.truncateFullyAndStartAt(offset))
   }
 

@@ -184,7 +184,9 @@ class Run {
     }
     const kill = async (victims: readonly number[]): Promise<void> => {
       for (const id of victims) cluster.kill(id)
-      if (this.random.below(2) === 0) for (const id of victims) cluster.disk(id).powerCut()
+      if (this.random.below(2) === 0) {
+        for (const id of victims) cluster.disk(id).powerCut()
+      }
       await wait()
       await this.#two.run(Promise.all(victims.map((id) => cluster.start(id))))
     }

@@ -71,8 +71,9 @@ it('a failback rewinds the groups that have read removed records, once they have
   await expect(two.reverse()).rejects.toThrow('"archive"')
   await two.run(consumer.close())
   await two.reverse()
-  for (const [group, offset] of Object.entries({ archive: 2, queue: 2, slow: 1 }))
+  for (const [group, offset] of Object.entries({ archive: 2, queue: 2, slow: 1 })) {
     expect(await two.run(groups.committed(group))).toMatchObject([{ offset }])
+  }
 })
 
 it('a failback fails an open transaction, and reports one that only the old source has committed', async () => {

@@ -133,8 +133,9 @@ it("does not give a source user the target's own group of the same name", async 
   })
   const sync = new AclSync([])
   const source = [acl('*', GROUP), acl('payroll', { ...GROUP, ...DENY, principal: 'User:bob' })]
-  for (const _pass of [1, 2])
+  for (const _pass of [1, 2]) {
     expect(await run(sync, source, ['payroll', 'reports', 'billing'])).toEqual([acl('billing', GROUP)])
+  }
   expect(pass.warnings[0]).toContain('group payroll')
 })
 

@@ -71,8 +71,9 @@ export class AclSync {
       ([key, acl]) => !isPresent(key, acl),
     )
     const local = await findLocalGroups(pass, new Set(candidates.map(([, { name }]) => name)))
-    for (const name of local)
+    for (const name of local) {
       pass.warnings.push(`group ${name} is already in use in this cluster, so its ACLs are not copied`)
+    }
     await createMissing(new Map(candidates.filter(([, { name }]) => !local.has(name))), MAX_REPORT_BYTES / 2)
     const mirrored = { topic: new Set(topics), group: new Set(groups.filter((name) => !local.has(name))) }
     pass.leftBehind.acls = sourceAcls.flatMap((acl) =>
@@ -126,8 +127,9 @@ function describeOmission(acl: Acl, mirrored: Partial<Record<Acl['resource'], Re
   const subject = aclText(acl)
   const names = mirrored[resource]
   if (names === undefined || name.startsWith(UNMASK_PREFIX)) return `${subject}: ACLs of this kind are not copied`
-  if (pattern === 'prefixed' || name === WILDCARD)
+  if (pattern === 'prefixed' || name === WILDCARD) {
     return `${subject}: it is copied only for the mirrored ${resource}s, not for future ones`
+  }
   return names.has(name) ? null : `${subject}: no such ${resource} is mirrored`
 }
 
@@ -146,8 +148,12 @@ export function narrow(
     if (narrowed.length > MAX_MATCHES) throw new Error(TOO_MANY_ACLS)
   }
   // An ACL for such a name would allow unmasking another topic, which need not be mirrored.
-  for (const name of topics) if (!name.startsWith(UNMASK_PREFIX)) add(ResourceType.TOPIC, name)
+  for (const name of topics) {
+    if (!name.startsWith(UNMASK_PREFIX)) add(ResourceType.TOPIC, name)
+  }
   // `*` is a valid group id, but an ACL with that name matches every group. No ACL can have an empty name.
-  for (const name of groups) if (name !== WILDCARD && name !== '') add(ResourceType.GROUP, name)
+  for (const name of groups) {
+    if (name !== WILDCARD && name !== '') add(ResourceType.GROUP, name)
+  }
   return aclsByKey(narrowed)
 }

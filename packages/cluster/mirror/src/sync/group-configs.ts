@@ -26,8 +26,9 @@ export class GroupConfigSync {
     for (const names of chunksOf(await this.#selectGroups(pass, source), DESCRIBE_BATCH_SIZE)) {
       const resources = names.map((name) => ({ type: 'group', name }) as const)
       const { succeeded, failed } = await partial(source.configs.describe(resources, pass.call))
-      for (const [name, { code }] of failed)
+      for (const [name, { code }] of failed) {
         leftBehind.push(`the configs of ${name}, which cannot be read (${code}). Allow DESCRIBE_CONFIGS in the source`)
+      }
       for (const { name, entries } of succeeded) {
         const change = changeOf(pass, name, entries, this.#managed.get(name), leftBehind)
         const inSource = entries.filter((entry) => entry.source === 'group').map((entry) => entry.name)
@@ -38,9 +39,11 @@ export class GroupConfigSync {
     this.#managed = managed
     const localGroups = await findLocalGroups(pass, new Set(changes.keys()))
     for (const [name, change] of changes) {
-      if (localGroups.has(name))
+      if (localGroups.has(name)) {
         leftBehind.push(`the configs of group ${name}, which is already in use in this cluster`)
-      else await pass.attempt(`the configs of group ${name}`, () => applyChange(pass, name, change, leftBehind))
+      } else {
+        await pass.attempt(`the configs of group ${name}`, () => applyChange(pass, name, change, leftBehind))
+      }
     }
     pass.leftBehind.groupConfigs = leftBehind
   }
@@ -54,7 +57,9 @@ export class GroupConfigSync {
     )
     try {
       const resources = this.#canListResources ? await source.configs.resources(call) : []
-      for (const { type, name } of resources) if (type === 'group') names.add(name)
+      for (const { type, name } of resources) {
+        if (type === 'group') names.add(name)
+      }
     } catch (error) {
       if (!(error instanceof KafkaError) || !CANNOT_LIST.has(error.code)) throw error
       this.#canListResources = false
@@ -81,8 +86,9 @@ async function applyChange(
       return
     }
     for (const name of change.reset) await applyChange(pass, group, { set: {}, reset: [name] }, leftBehind)
-    for (const [name, value] of Object.entries(change.set))
+    for (const [name, value] of Object.entries(change.set)) {
       await applyChange(pass, group, { set: { [name]: value }, reset: [] }, leftBehind)
+    }
   }
 }
 
@@ -102,13 +108,17 @@ function changeOf(
     const desired = source === 'group' ? value : null
     const local = current.get(name) ?? null
     if (desired === local) continue
-    if (isUnmirroredTopic(name, local) || (desired === null && managed?.has(name) !== true))
+    if (isUnmirroredTopic(name, local) || (desired === null && managed?.has(name) !== true)) {
       pass.warnings.push(`group ${group} keeps ${name}=${local} in this cluster, which differs from the source`)
-    else if (desired === null) reset.push(name)
+    } else if (desired === null) {
+      reset.push(name)
+    }
     // Brokers write dead letters without an ACL check, so the source must not choose one of this cluster's own topics.
-    else if (isUnmirroredTopic(name, desired))
+    else if (isUnmirroredTopic(name, desired)) {
       leftBehind.push(`${name} of group ${group}, because topic ${desired} is not mirrored`)
-    else set[name] = desired
+    } else {
+      set[name] = desired
+    }
   }
   return { set, reset }
 }

@@ -85,8 +85,9 @@ export class GroupSync {
       const isUnrelated = inSource.length > 0 && mirrored.length === 0
       risks.set(groupId, isUnrelated ? null : failoverRisk(group, mirrored, lastCopied, ranges))
     }
-    for (const batch of chunksOf(groups, GROUP_BATCH_SIZE))
+    for (const batch of chunksOf(groups, GROUP_BATCH_SIZE)) {
       await Promise.all(batch.map((group) => pass.attempt(`group ${group.groupId}`, () => copy(group))))
+    }
     pass.leftBehind.groups = leftBehind
     pass.groupsAtRisk = [...risks].flatMap(([groupId, risk]) => (risk === null ? [] : `group ${groupId}: ${risk}`))
   }
@@ -119,14 +120,16 @@ export class GroupSync {
       (entry) => !isSame(nameOf(entry)) || entry.offset >= (localOffsets[nameOf(entry)] ?? 0),
     )
     try {
-      if (toCommit.length > 0)
+      if (toCommit.length > 0) {
         await (isShareGroup(group) ? setShareOffsets : commitOffsets)(local.engine, groupId, toCommit, pass.call)
+      }
       this.#written.set(groupId, next)
     } catch (error) {
       if (!(error instanceof KafkaError) || !ACTIVE_GROUP_ERRORS.has(error.code)) throw error
       pass.warnings.push(`group ${groupId} has members in this cluster, so its offsets are not copied`)
-      if (pass.link.isFailback === true && pass.link.order === 'promoting')
+      if (pass.link.isFailback === true && pass.link.order === 'promoting') {
         checkCaughtUp(offsets, await committedIn(local))
+      }
     }
     if (Object.keys(sourceOffsets).every(isSame)) return
     await this.#status
@@ -172,10 +175,11 @@ async function shareStartOffsets(
     repeated += Math.max(0, end - entry.offset - unfinished)
     return entry
   })
-  if (repeated > 0)
+  if (repeated > 0) {
     leftBehind.push(
       `share group ${groupId}: the acknowledgements after its first unfinished record (${repeated}). These records are delivered again`,
     )
+  }
   return offsets
 }
 
@@ -198,8 +202,9 @@ async function rangesOf(pass: SyncPass, healthy: ReadonlySet<string>): Promise<O
   if (partitions.length === 0) return new Map()
   const list = (position: 'start' | 'end') => partial(pass.local.offsets.list(partitions, position, pass.call))
   const [starts, ends] = await Promise.all([list('start'), list('end')])
-  for (const [name, error] of [...starts.failed, ...ends.failed].slice(0, 1))
+  for (const [name, error] of [...starts.failed, ...ends.failed].slice(0, 1)) {
     pass.problems.push(`${name}: ${error.message}`)
+  }
   const startOf = new Map(starts.succeeded.map((entry) => [nameOf(entry), entry.offset]))
   const known = ends.succeeded.filter((entry) => startOf.has(nameOf(entry)))
   return new Map(known.map((entry) => [nameOf(entry), { start: startOf.get(nameOf(entry))!, end: entry.offset }]))

@@ -109,8 +109,9 @@ export class LinkSync {
       return
     }
     const groups = this.#groups.mirroredGroups(pass.link)
-    if (pass.link.isFailback === true)
+    if (pass.link.isFailback === true) {
       await pass.attempt('revoked ACLs', () => syncRevocations(pass, source.admin(), this.#status, groups))
+    }
     await pass.attempt('ACLs', async () => {
       this.#acls ??= new AclSync(this.#copiedAcls())
       await this.#acls.run(pass, source.admin(), groups)
@@ -150,8 +151,9 @@ export class LinkSync {
     const json = JSON.stringify(content)
     if (json === this.#lastReportJson) return
     for (const problem of content.problems) {
-      if (before?.problems.includes(problem) !== true)
+      if (before?.problems.includes(problem) !== true) {
         this.#world.logger.log('warn', 'a mirror has a problem', { mirror: this.#name, problem })
+      }
     }
     const report: LinkReport = { atMs: this.#world.broker.clock.now(), ...content }
     await this.#status.write(linkReportKey(id), report)

@@ -17,11 +17,13 @@ export class Promotion {
     for (const entry of pass.topics()) {
       const topicReports = reportsOf(entry, reports)
       const laggingIndex = topicReports.findIndex((report) => report?.state !== 'mirroring')
-      if (laggingIndex >= 0)
+      if (laggingIndex >= 0) {
         return `partition ${entry.topic.name}-${laggingIndex}: ${topicReports[laggingIndex]?.reason ?? 'it is not mirrored yet'}`
+      }
       for (const report of topicReports as PartitionReport[]) {
-        if (report.gap !== null && pass.link.acceptsGaps !== true)
+        if (report.gap !== null && pass.link.acceptsGaps !== true) {
           return `a promotion with --accept-gaps, because of ${nameOf(report)}: ${report.gap}`
+        }
         reportedEnds.set(nameOf(report), report.end)
       }
     }
@@ -34,8 +36,9 @@ export class Promotion {
     const ends = await source.offsets.list(partitions, 'end', pass.call)
     const nowMs = pass.world.broker.clock.monotonic()
     const written = ends.find((entry) => this.#sourceEndOffsets.get(nameOf(entry)) !== entry.offset)
-    if (written !== undefined)
+    if (written !== undefined) {
       this.#lastWrite = { name: this.#sourceEndOffsets.size === 0 ? '' : nameOf(written), atMs: nowMs }
+    }
     this.#sourceEndOffsets = new Map(ends.map((entry) => [nameOf(entry), entry.offset]))
     const { name, atMs } = this.#lastWrite!
     if (nowMs < atMs + QUIET_PERIOD_MS) {

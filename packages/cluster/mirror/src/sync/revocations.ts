@@ -43,8 +43,9 @@ export async function syncRevocations(
   const topics = pass.topics().map(({ topic }) => topic.name)
   const mirrored = { topic: new Set(topics), group: new Set(groups) }
   for (const acl of conflicts) {
-    if (mirrored[acl.resource === 'topic' ? 'topic' : 'group'].has(acl.name))
+    if (mirrored[acl.resource === 'topic' ? 'topic' : 'group'].has(acl.name)) {
       pass.problems.push(describeAclConflict(acl))
+    }
   }
 
   const track = async (grants: ReadonlyMap<string, Acl>): Promise<void> => {
@@ -56,8 +57,9 @@ export async function syncRevocations(
       pass,
       new Set(inBoth.flatMap(({ resource, name }) => (resource === 'group' ? name : []))),
     )
-    for (const acl of untracked.filter((grant) => !isInActive(grant)).slice(0, MAX_WARNINGS))
+    for (const acl of untracked.filter((grant) => !isInActive(grant)).slice(0, MAX_WARNINGS)) {
       pass.warnings.push(`${aclText(acl)} applies in this cluster, but not in the source`)
+    }
     shared = [...shared, ...inBoth.filter(({ name }) => !localGroups.has(name))]
     const updated = toAclReport(shared)
     if (updated.join() === report.join()) return

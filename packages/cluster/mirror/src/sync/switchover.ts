@@ -26,10 +26,11 @@ export async function advanceSwitchover(pass: SyncPass, reports: Reports): Promi
     const requiredState = topicState.stoppedAt !== undefined ? 'aborted' : isStopping ? 'stopped' : 'truncated'
     const topicReports = reportsOf(mirrorTopic, reports)
     const laggingIndex = topicReports.findIndex((report) => report?.state !== requiredState)
-    if (laggingIndex < 0)
+    if (laggingIndex < 0) {
       changes.push([topic.name, nextTopicState(mirrorTopic, topicReports as PartitionReport[], requiredState)])
-    else
+    } else {
       waitingFor ??= `partition ${topic.name}-${laggingIndex}: ${topicReports[laggingIndex]?.reason ?? `its leader has not reported "${requiredState}" yet`}`
+    }
   }
   await pass.writeTopicStates(changes)
   return waitingFor

@@ -25,13 +25,15 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
   const { clusterId } = await source.admin().cluster.describe(pass.call)
   if (clusterId === broker.clusterId) throw new Error(`the source ${pass.link.from} is this cluster itself`)
   const other = pass.topics().find(({ topicState }) => topicState.sourceClusterId !== clusterId)
-  if (other !== undefined)
+  if (other !== undefined) {
     throw new Error(`the source cluster id changed from ${other.topicState.sourceClusterId} to ${clusterId}`)
+  }
   const mirrored = new Map(pass.topics().map((one) => [one.topic.name, one]))
   const control = [broker.controlResources, await fetchControlResources(source.engine)]
   const listed = selectTopics(pass, await source.admin().topics.list(pass.call), new Set(mirrored.keys()), control)
-  if (listed.length === 0)
+  if (listed.length === 0) {
     pass.warnings.push(`no source topic matches ${pass.link.topics}, or the mirror is not authorized to describe it`)
+  }
   const configs = await sourceConfigs(
     pass,
     source.admin(),
@@ -79,15 +81,18 @@ function selectTopics(
       )
       continue
     }
-    if (mirror !== 'never') selected.push(topic)
-    else if (owner === null)
+    if (mirror !== 'never') {
+      selected.push(topic)
+    } else if (owner === null) {
       warnings.push(
         `topic ${name} is not mirrored, because the prefix __ is reserved. To silence this warning, use --exclude '${link.exclude ? `${link.exclude}|` : ''}__.*'`,
       )
-    if (mirror === 'opt-in')
+    }
+    if (mirror === 'opt-in') {
       warnings.push(
         `topic ${name} is mirrored. Do not run ${owner} in this cluster before the switch: it would start the source's workload`,
       )
+    }
   }
   const selectedSet = new Set(selected)
   leftBehind.topics = topics
@@ -149,8 +154,9 @@ async function createMirrorTopics(
 /** A local topic that never held a record can become a mirror, because a client may have auto-created it. */
 async function checkAdoptable(pass: SyncPass, { name, partitions }: TopicInfo): Promise<void> {
   const topicState = configsOf(pass.world).topicStates.get(name)
-  if (topicState !== undefined && topicState.writableTopicId === undefined)
+  if (topicState !== undefined && topicState.writableTopicId === undefined) {
     throw new Error(`it belongs to the mirror ${topicState.mirror}`)
+  }
   if (pass.world.broker.metadata.image.topics.topic(name) === undefined) return
   const ends = await pass.local.offsets.list(name, 'end', pass.call)
   if (ends.length <= partitions.length && ends.every(({ offset }) => offset === 0)) return

@@ -201,10 +201,13 @@ export class Cluster {
     node.disk.crash(kept)
     const id = node.options.nodeId
     this.packets = this.packets.filter(({ from, to }) => from !== id && to !== id)
-    for (const call of this.#calls) if (call.from === id) this.#calls.delete(call)
+    for (const call of this.#calls) {
+      if (call.from === id) this.#calls.delete(call)
+    }
     for (const other of this.nodes.values()) {
-      if (other !== node)
+      if (other !== node) {
         this.#send({ type: 'closed', from: id, to: other.options.nodeId, text: 'closes the connection' })
+      }
     }
   }
 
@@ -423,8 +426,9 @@ export class Cluster {
 
 function fill(response: RaftResponse, bytes: Buffer | null): void {
   if (bytes === null) return
-  if (response.api === 'Fetch') response.body.responses[0]!.partitions[0]!.records = bytes
-  else if (response.api === 'FetchSnapshot') {
+  if (response.api === 'Fetch') {
+    response.body.responses[0]!.partitions[0]!.records = bytes
+  } else if (response.api === 'FetchSnapshot') {
     response.body.topics[0]!.partitions[0]!.unalignedRecords = bytes.subarray(0, SNAPSHOT_PIECE)
   }
 }

@@ -51,8 +51,9 @@ export function describeResponse({ api, body }: RaftResponse): string {
       if (partition === undefined) return `${api}: ${errorName(body.errorCode)}`
       const { errorCode, divergingEpoch, snapshotId, highWatermark, currentLeader, records } = partition
       if (errorCode !== 0) return `${api}: ${errorName(errorCode)}, ${leaderOf(currentLeader)}`
-      if (divergingEpoch.epoch >= 0)
+      if (divergingEpoch.epoch >= 0) {
         return `${api}: diverging, epoch ${divergingEpoch.epoch} ends at ${divergingEpoch.endOffset}`
+      }
       if (snapshotId.epoch >= 0) return `${api}: snapshot ${snapshotId.endOffset}@${snapshotId.epoch}`
       return `${api}: ${records === null || records.length === 0 ? 'nothing' : 'records'}, hw=${highWatermark}`
     }

@@ -84,7 +84,9 @@ export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'
   if (role.ballot.isWon) {
     if (role.name === 'Candidate') becomeLeader(core)
     else if (role.ballot.isUnanimous || core.nowMs >= core.startupGraceUntilMs) becomeCandidate(core)
-  } else if (role.name === 'Prospective' && role.ballot.isLost) loseElection(core, role)
+  } else if (role.name === 'Prospective' && role.ballot.isLost) {
+    loseElection(core, role)
+  }
   return 'done'
 }
 

@@ -60,7 +60,9 @@ export function learnLeader(
     return false
   }
   if (endpoints.length === 0) return true
-  if (core.leaderId < 0 || core.role.name === 'Unattached') becomeFollower(core, epoch, leaderId, endpoints)
+  if (core.leaderId < 0 || core.role.name === 'Unattached') {
+    becomeFollower(core, epoch, leaderId, endpoints)
+  }
   // BeginQuorumEpoch has all listeners of the leader, a response only one.
   else if (core.role.name === 'Follower' && endpoints.length > core.role.leaderEndpoints.length) {
     core.role.leaderEndpoints = endpoints

@@ -139,8 +139,9 @@ export class Invariants {
   stepped(replica: WatchedReplica, work: readonly QuorumWork[], state: QuorumDescription): void {
     this.#checkRole(replica, state)
     this.#checkLeader(replica, state)
-    if (this.#lastObserved.get(keyOf(replica.key))?.incarnation !== replica.incarnation)
+    if (this.#lastObserved.get(keyOf(replica.key))?.incarnation !== replica.incarnation) {
       this.#verifiedOffsets.delete(keyOf(replica.key))
+    }
     if (work.some(({ type }) => type === 'commit')) this.#checkCommitted(replica, state)
     if (state.role === 'Leader') this.#checkVoterChanges(replica)
     this.#lastObserved.set(keyOf(replica.key), { ...state, incarnation: replica.incarnation })
@@ -255,8 +256,9 @@ export class Invariants {
     const name = `${keyOf(key)} of start ${incarnation}`
     const known = this.#leaders.get(epoch)
     const isSameReplica = known?.startsWith(`${keyOf(key)} `) === true
-    if (known !== undefined)
+    if (known !== undefined) {
       this.#assertRule(isSameReplica ? 'R9' : 'R1', known === name, `epoch ${epoch} has ${known} and ${name}`)
+    }
     if (known !== undefined) return
     this.#leaders.set(epoch, name)
     // A vote can arrive so late that a later epoch has committed more. This leader cannot commit anything, so it does
@@ -276,13 +278,15 @@ export class Invariants {
     for (; at < batches.length && batches[at]!.endOffset <= state.highWatermark; at++) {
       const batch = batches[at]!
       const known = this.#committed.get(batch.baseOffset)
-      if (known === undefined) this.#commit(replica, state, batch)
-      else
+      if (known === undefined) {
+        this.#commit(replica, state, batch)
+      } else {
         this.#assertRule(
           'R3',
           known.bytes.equals(batch.bytes),
           `${name} has other records at offset ${batch.baseOffset}`,
         )
+      }
       this.#verifiedOffsets.set(name, batch.endOffset)
     }
     // A record of an earlier epoch can still be lost, even if a majority has it. It is safe only after a record of the

@@ -124,7 +124,9 @@ export class KRaftNodes {
 
   /** The leader and its id. */
   get leader(): { readonly id: number; readonly quorum: KRaftQuorum } | null {
-    for (const [id, { quorum }] of this.#running) if (quorum.term !== null) return { id, quorum }
+    for (const [id, { quorum }] of this.#running) {
+      if (quorum.term !== null) return { id, quorum }
+    }
     return null
   }
 

@@ -274,8 +274,9 @@ export class KRaftQuorum implements Quorum {
     const input = this.#inputs.shift()
     if (input === undefined || this.#closed) return false
     try {
-      for (let change = this.#pollLogChanges(); change !== null; change = this.#pollLogChanges())
+      for (let change = this.#pollLogChanges(); change !== null; change = this.#pollLogChanges()) {
         await this.#step(change)
+      }
       // Records that were flushed when this input was created may have been truncated since then.
       await this.#step(input.type === 'flushed' ? { type: 'flushed', offset: this.#log.flushedOffset } : input)
     } catch (error) {
@@ -423,11 +424,12 @@ export class KRaftQuorum implements Quorum {
       } catch (error) {
         if (!isNoSpace(error)) throw error
       }
-      if (!this.#isSuspended)
+      if (!this.#isSuspended) {
         this.#logThrottled(
           'error',
           'the disk is full: this node will not participate in the quorum until space is freed',
         )
+      }
       this.#isSuspended = true
       await sleep(this.#options.world.clock, FULL_DISK_RETRY_MS)
     }
@@ -563,8 +565,9 @@ export class KRaftQuorum implements Quorum {
     this.#unsubscribe()
     this.#channels.close()
     this.#onStopped()
-    for (const { api, resolve } of this.#pendingRequests.values())
+    for (const { api, resolve } of this.#pendingRequests.values()) {
       resolve(failedResponse(api, ErrorCode.BROKER_NOT_AVAILABLE))
+    }
     this.#pendingRequests.clear()
     for (const resolve of this.#upgradeCallbacks.splice(0)) resolve('this node takes no part in the quorum any more')
     const term = this.#term

@@ -100,8 +100,9 @@ export class Leadership {
     this.voters = new Map(voters.map((voter) => [voter.id, { ...(known(voter) ?? newReplica(voter)), key: voter }]))
     this.observers.clear()
     for (const replica of before) {
-      if (!voters.some((voter) => isSameVoter(voter, replica.key)))
+      if (!voters.some((voter) => isSameVoter(voter, replica.key))) {
         this.observers.set(observerKey(replica.key), replica)
+      }
     }
   }
 
@@ -115,8 +116,9 @@ export class Leadership {
 
   recordFetch(key: ReplicaKey, fetchOffset: number, leaderEndOffset: number, nowMs: number): void {
     const replica = this.replica(key)
-    if (fetchOffset >= leaderEndOffset) replica.lastCaughtUpMs = nowMs
-    else if (replica.leaderEndOffset > 0 && fetchOffset >= replica.leaderEndOffset) {
+    if (fetchOffset >= leaderEndOffset) {
+      replica.lastCaughtUpMs = nowMs
+    } else if (replica.leaderEndOffset > 0 && fetchOffset >= replica.leaderEndOffset) {
       replica.lastCaughtUpMs = Math.max(replica.lastCaughtUpMs, replica.lastFetchMs)
     }
     replica.leaderEndOffset = leaderEndOffset

@@ -270,8 +270,9 @@ function onRecordsLost(core: Core, endOffset: number): void {
 
 function onFlushed(core: Core): void {
   const { role, log } = core
-  if (role.name === 'Leader') advanceHighWatermark(core, role)
-  else if (role.name === 'Follower' && log.flushedOffset === log.endOffset) {
+  if (role.name === 'Leader') {
+    advanceHighWatermark(core, role)
+  } else if (role.name === 'Follower' && log.flushedOffset === log.endOffset) {
     role.fetchDeadlineMs = Math.max(role.fetchDeadlineMs, core.nowMs + core.randomFetchTimeoutMs())
   }
 }
@@ -288,6 +289,7 @@ function onLeaderConnection(
   if (input.type === 'leaderDisconnected') return core.probeLeader(leader)
   if (input.accepted) return core.peers.forget(leader.id)
   role.suspectsLeader = true
-  if (!core.earlyElectionFailed)
+  if (!core.earlyElectionFailed) {
     role.earlyElectionAtMs ??= core.nowMs + core.options.random.below(MAX_EARLY_ELECTION_DELAY_MS + 1)
+  }
 }

@@ -49,8 +49,9 @@ export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>):
 export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf<'ApiVersions'>): ResponseOutcome {
   const { role: leader, log } = core
   const pending = leader.name === 'Leader' ? leader.change : null
-  if (leader.name !== 'Leader' || pending === null || pending.voter?.id !== from || pending.offset !== null)
+  if (leader.name !== 'Leader' || pending === null || pending.voter?.id !== from || pending.offset !== null) {
     return 'done'
+  }
   const { errorCode, supportedFeatures } = body
   const { voter } = pending
   if (errorCode !== ErrorCode.NONE) {

@@ -50,7 +50,9 @@ export class Peers {
 
   /** The node that the request was sent to. null if the response is no longer needed. */
   destinationOf(requestId: number): number | null {
-    for (const [nodeId, connection] of this.#connections) if (connection.requestId === requestId) return nodeId
+    for (const [nodeId, connection] of this.#connections) {
+      if (connection.requestId === requestId) return nodeId
+    }
     return null
   }
 

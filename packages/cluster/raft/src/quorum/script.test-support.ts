@@ -137,8 +137,11 @@ const commands: Readonly<Record<string, (script: Script, args: string[]) => void
     for (let tries = 0; node.machine?.describe().role !== 'Leader'; tries++) {
       assert(tries < 1000, `node ${id} is elected`)
       const packet = script.cluster.packets.find(isMeant)
-      if (packet !== undefined) script.cluster.deliver(packet)
-      else for (const one of [node, voter]) script.cluster.advance(one, one.nowMs + 100)
+      if (packet !== undefined) {
+        script.cluster.deliver(packet)
+      } else {
+        for (const one of [node, voter]) script.cluster.advance(one, one.nowMs + 100)
+      }
     }
     script.cluster.packets = script.cluster.packets.filter(({ from }) => from === Number(id))
     script.trace = [`${id}  leads epoch ${node.machine.describe().epoch}, and nobody knows`]

@@ -90,11 +90,12 @@ function pollFollower(core: Core, role: Follower): number {
     if (request === null || core.peers.readyAtMs(leader.id) <= core.nowMs) {
       role.updateVoterAtMs = core.nowMs + core.options.timeouts.fetchTimeoutMs
     }
-    if (request !== null)
+    if (request !== null) {
       return Math.min(
         deadlineMs,
         core.trySend(leader, () => request),
       )
+    }
   }
   return Math.min(deadlineMs, role.updateVoterAtMs, fetchFromLeader(core, role, leader, isStoring))
 }

@@ -221,7 +221,9 @@ export class SimCluster {
 
   /** Id of the node with the active controller; null while there is none. */
   get activeController(): number | null {
-    for (const [id, { node }] of this.#members) if (node?.isActiveController === true) return id
+    for (const [id, { node }] of this.#members) {
+      if (node?.isActiveController === true) return id
+    }
     return null
   }
 

@@ -49,8 +49,9 @@ async function start(replicas: number[], properties: Record<string, string> = {}
       return clock.drive(checkHealth(kafka.engine, kafka.admin()))
     },
     async acceptAll(): Promise<void> {
-      for (const { brokerId, id } of await reports())
+      for (const { brokerId, id } of await reports()) {
         await clock.drive(cluster.client().admin().cluster.acceptDataLoss(brokerId, id))
+      }
       await clock.runFor(5000)
     },
     /** Appends a record, and returns the offsets that a consumer receives up to it. */
@@ -135,8 +136,9 @@ describe('a sole replica', () => {
   it('of the offsets topic serves the intact commits again', async () => {
     const t = await start([1])
     const { groups } = t.cluster.client().admin()
-    for (const group of ['audit', 'billing'])
+    for (const group of ['audit', 'billing']) {
       await t.clock.drive(groups.commit(group, [{ topic: 'orders', partition: 0, offset: 3 }]))
+    }
     await t.cluster.stop(1)
     t.damage(1, 'audit', SEGMENT.replace('orders', '__consumer_offsets'))
     await t.restart(1)

@@ -44,7 +44,9 @@ describe('a broker dies', () => {
     const values: string[] = []
     const consumer = kafka.consumer({ topics: ['orders'], autoOffsetReset: 'earliest' })
     const reading = (async () => {
-      for await (const { value } of consumer) if (values.push(String(value)) === sends.length) break
+      for await (const { value } of consumer) {
+        if (values.push(String(value)) === sends.length) break
+      }
     })()
     await clock.drive(reading)
     expect(values).toEqual(sends.map((_, at) => `${at}`))

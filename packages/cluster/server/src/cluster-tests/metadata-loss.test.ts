@@ -11,7 +11,9 @@ async function startCluster(seed: number, isStatic: boolean): Promise<SimCluster
   const voters = IDS.map((id) => `${id}@${hostOf(id)}:9093`).join()
   const roles = new Map(IDS.map((id) => [id, 'broker,controller'] as const))
   const cluster = await SimCluster.format(seed, roles, isStatic ? { 'controller.quorum.voters': voters } : {})
-  if (isStatic) for (const id of IDS) await cluster.add(id, 'broker,controller')
+  if (isStatic) {
+    for (const id of IDS) await cluster.add(id, 'broker,controller')
+  }
   await cluster.startAll()
   await cluster.clock.drive(createTopics(cluster.node(1).broker, [{ name: 'orders', partitions: 3 }]))
   await cluster.clock.runFor(2000)

@@ -165,8 +165,9 @@ it('a new consumer reads the other partitions while one is offline, and this one
   const cluster = await start(COMBINED)
   const kafka = cluster.client()
   await cluster.clock.drive(kafka.admin().topics.create({ name: 'orders', assignments: [[1], [3]] }))
-  for (const partition of [0, 1])
+  for (const partition of [0, 1]) {
     await cluster.clock.drive(kafka.producer().send('orders', { partition, value: `${partition}` }))
+  }
   await cluster.stop(3)
   const values = consume(cluster.client())
   await cluster.clock.runFor(5000)

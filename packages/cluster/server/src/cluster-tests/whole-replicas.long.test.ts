@@ -15,7 +15,9 @@ const LAST_OFFSET = Buffer.from('000000000000001300', 'hex')
 
 type Disk = ReturnType<SimCluster['disk']>
 function deleteFiles(disk: Disk, prefix: string): void {
-  for (const path of disk.paths()) if (path.startsWith(prefix)) disk.deleteAtRest(path)
+  for (const path of disk.paths()) {
+    if (path.startsWith(prefix)) disk.deleteAtRest(path)
+  }
 }
 
 /** Broker 1 leads the topic `orders`, which has VALUES in one batch each. */

@@ -97,7 +97,9 @@ it('uploads nothing into a store that lacks the earlier segments, as with a wron
   written.push(...(await writeIntoEmptyStore()))
   // One lost object does not stop the uploads.
   const lost = [...objects.keys()].sort().at(-1)!
-  for (const [key, bytes] of objects) if (key !== lost) t.bucket.objects.set(key, bytes)
+  for (const [key, bytes] of objects) {
+    if (key !== lost) t.bucket.objects.set(key, bytes)
+  }
   await t.allRemote()
   t.bucket.objects.set(lost, objects.get(lost)!)
   expect(await t.read()).toEqual(written)

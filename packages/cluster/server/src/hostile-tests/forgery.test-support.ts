@@ -40,15 +40,18 @@ const ATTRIBUTES_POSITION = 21
 export function forgeBatches(original: Buffer, random: SimRandom): Buffer {
   const bytes = Buffer.from(original)
   const batches: Buffer[] = []
-  for (let at = 0; at < bytes.length; at += batches.at(-1)!.length)
+  for (let at = 0; at < bytes.length; at += batches.at(-1)!.length) {
     batches.push(bytes.subarray(at, at + nextBatch(bytes, at)))
+  }
   const batch = random.pick(batches)
   if (random.chance(0.7)) {
     const [position, size] = random.pick(BATCH_FIELDS)
     const value = Buffer.alloc(8)
     value.writeBigInt64BE(position === ATTRIBUTES_POSITION ? BigInt(random.below(128)) : random.pick(INTEGERS))
     value.copy(batch, position, 8 - size)
-  } else batch[batch.length - 1 - random.below(20)] = random.below(256)
+  } else {
+    batch[batch.length - 1 - random.below(20)] = random.below(256)
+  }
   batch.writeUInt32BE(crc32c(batch.subarray(ATTRIBUTES_POSITION)), CRC_POSITION)
   return bytes
 }

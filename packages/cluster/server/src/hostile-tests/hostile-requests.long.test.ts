@@ -232,8 +232,9 @@ describe('commits', () => {
     expect(await commit('c', 1n, 'x'.repeat(4_096))).toBe(ErrorCode.NONE)
     expect(await commit('c', 1n, 'x'.repeat(4_097))).toBe(ErrorCode.OFFSET_METADATA_TOO_LARGE)
     for (const offset of [-1n, -(2n ** 63n), largest]) expect(await commit('c', offset, '')).toBe(ErrorCode.NONE)
-    for (const retention of [2 ** 63 - 1024, -(2 ** 63), 0])
+    for (const retention of [2 ** 63 - 1024, -(2 ** 63), 0]) {
       expect(await commit('c', 1n, '', retention)).toBe(ErrorCode.NONE)
+    }
     expect(await commit('', 1n, '')).toBe(ErrorCode.NONE)
     expect(await commit('\0\u202E\uFFFD', 1n, '')).toBe(ErrorCode.NONE)
   })

@@ -19,7 +19,9 @@ export function addProcessMetrics(metrics: Metrics): void {
     return [{ id: { group: 'process', type: '', name: 'cpu_seconds' }, kind: 'meter', value: (user + system) / 1e6 }]
   })
   addIdleTimes(metrics)
-  if (process.platform === 'linux') for (const read of [openFiles, diskBytes]) metrics.source(() => ifReadable(read))
+  if (process.platform === 'linux') {
+    for (const read of [openFiles, diskBytes]) metrics.source(() => ifReadable(read))
+  }
 }
 
 /** A sandbox may hide parts of /proc, and reading needs a free descriptor. Neither must fail the whole scrape. */

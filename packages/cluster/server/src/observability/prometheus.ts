@@ -77,8 +77,9 @@ function addSample(
     return
   }
   add(`${name}_count`, 'counter', tags, value)
-  for (const [quantile, bound] of summary!.quantiles)
+  for (const [quantile, bound] of summary!.quantiles) {
     add(name, 'gauge', { ...tags, quantile: quantileText(quantile) }, bound)
+  }
 }
 
 function metricName({ id, kind }: MetricSample): string {

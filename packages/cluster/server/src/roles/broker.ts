@@ -153,8 +153,9 @@ export class NodeBroker {
 
   async awaitSafeShutdown(): Promise<void> {
     const { safeShutdownTimeoutMs } = nodeSettingsOf(this.#context.options.config)
-    if (safeShutdownTimeoutMs > 0 && this.#hasOtherBrokers())
+    if (safeShutdownTimeoutMs > 0 && this.#hasOtherBrokers()) {
       await this.#lifecycle?.awaitSafeShutdown(safeShutdownTimeoutMs)
+    }
   }
 
   /** Registers with the active controller, and resolves when clients may use this broker. Throws RegistrationError. */

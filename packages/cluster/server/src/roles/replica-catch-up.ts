@@ -39,9 +39,11 @@ export class ReplicaCatchUp {
 
   #outOfSyncReplicas(): PartitionId[] {
     const found: PartitionId[] = []
-    for (const { name, partitions } of this.#image.topics.topicsById.values())
-      for (const [partition, registration] of partitions)
+    for (const { name, partitions } of this.#image.topics.topicsById.values()) {
+      for (const [partition, registration] of partitions) {
         if (this.#isOutOfSync(registration)) found.push([name, partition])
+      }
+    }
     return found
   }
 

@@ -16,8 +16,9 @@ export function followSecurity(
     name: 'security',
     onMetadataUpdate: ({ image: before }, { configs, scram, delegationTokens }) => {
       if (configs !== before.configs) security.reconfigure(configs.of(ConfigResourceType.BROKER, `${config.nodeId}`))
-      if (scram !== before.scram || delegationTokens !== before.delegationTokens)
+      if (scram !== before.scram || delegationTokens !== before.delegationTokens) {
         listeners.disconnectDeletedUsers(clock)
+      }
     },
   }
   loader.addPublisher(publisher)

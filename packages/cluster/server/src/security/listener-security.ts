@@ -112,8 +112,9 @@ export function mechanismsInUse(config: BrokerConfig, listener: string): string[
   if (!usesSasl(config, listener)) return []
   const isServed = config.listeners.some(({ name }) => name === listener)
   const mechanisms = isServed ? [...(config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[])] : []
-  if (listener === config.controllerListenerNames[0])
+  if (listener === config.controllerListenerNames[0]) {
     mechanisms.push(config.text('sasl.mechanism.controller.protocol')!)
+  }
   if (listener === config.interBrokerListenerName) mechanisms.push(config.text('sasl.mechanism.inter.broker.protocol')!)
   return mechanisms
 }

@@ -35,12 +35,15 @@ export function saslServerOf(
   const { cryptography } = world.security!
   const mechanisms = new Map<string, SaslMechanism>()
   for (const name of config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]) {
-    if (name === 'PLAIN') mechanisms.set(name, plainMechanism(cryptography, passwordsOf(config, listener)))
-    else if (name === 'SCRAM-SHA-256' || name === 'SCRAM-SHA-512') {
+    if (name === 'PLAIN') {
+      mechanisms.set(name, plainMechanism(cryptography, passwordsOf(config, listener)))
+    } else if (name === 'SCRAM-SHA-256' || name === 'SCRAM-SHA-512') {
       mechanisms.set(name, createScramMechanism(name, config, world, image))
     } else if (name === 'OAUTHBEARER') {
       mechanisms.set(name, oauthBearerMechanism(tokenCheckOf(config, listener, world, localUserCheck(config, image))))
-    } else throw unsupportedMechanismError(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
+    } else {
+      throw unsupportedMechanismError(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
+    }
   }
   // Parsed now, so that an invalid value fails the start instead of a login.
   const lifetimesMs = new Map(
@@ -133,7 +136,9 @@ export function listenersWithoutUsers(
   { scram }: MetadataImage,
 ): { readonly name: string; readonly mechanism: string }[] {
   const unusable = new Set<string>()
-  for (const [name, code] of SCRAM_CODES) if ((scram.mechanisms.get(code)?.size ?? 0) === 0) unusable.add(name)
+  for (const [name, code] of SCRAM_CODES) {
+    if ((scram.mechanisms.get(code)?.size ?? 0) === 0) unusable.add(name)
+  }
   return config.listeners
     .filter(({ securityProtocol }) => securityProtocol.startsWith('SASL'))
     .flatMap(({ name }) => {

@@ -59,8 +59,9 @@ function deniedPrincipalsOf({ properties }: BrokerConfig): Set<string> {
   const invalid = principals.find(
     (principal) => !principal.startsWith('User:') || /^User:\*$|,\s*User:/.test(principal),
   )
-  if (invalid !== undefined)
+  if (invalid !== undefined) {
     throw ConfigError.invalid(DENIED_TOKEN_PRINCIPALS_KEY, invalid, 'write User:NAME;User:NAME')
+  }
   return new Set(principals)
 }
 

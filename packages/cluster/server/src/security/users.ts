@@ -102,8 +102,9 @@ export class NodeUsers {
         if (name === 'OAUTHBEARER') continue
         const sasl = { mechanism: name.toLowerCase(), username, password } as PlainOptions | ScramOptions
         const lastResponse = await this.#logIn(mechanism, sasl)
-        if (lastResponse instanceof SaslError) exists ||= lastResponse.user !== null
-        else if (lastResponse !== null && lastResponse.user !== null) {
+        if (lastResponse instanceof SaslError) {
+          exists ||= lastResponse.user !== null
+        } else if (lastResponse !== null && lastResponse.user !== null) {
           const user = { principal: `User:${lastResponse.user}`, listener, sasl }
           this.#deletionChecks.set(user, lastResponse.isDeleted)
           return user

@@ -118,7 +118,9 @@ function formatCommand(config: BrokerConfig, clusterId = 'CLUSTER_ID'): string {
 async function stateOf(disk: Disk, dir: string): Promise<'empty' | 'formatted' | 'foreign'> {
   if ((await findIdentityMismatch(disk, dir)) !== null || (await readMeta(disk, dir)) !== null) return 'formatted'
   try {
-    for (const { name } of await disk.list(dir)) if (!(await isLeftover(disk, dir, name))) return 'foreign'
+    for (const { name } of await disk.list(dir)) {
+      if (!(await isLeftover(disk, dir, name))) return 'foreign'
+    }
     return 'empty'
   } catch (error) {
     if (error instanceof DiskError && error.code === 'ENOENT') return 'empty'

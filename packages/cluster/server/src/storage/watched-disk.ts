@@ -131,7 +131,9 @@ export class WatchedDisk implements Disk {
       const before = this.#overdue
       this.#overdue = this.#pendingCalls.toArray().filter(({ startTick }) => this.#tick - startTick > TICKS_PER_TIMEOUT)
       if (this.#pendingCalls.size > 0) this.#schedule()
-      if (before.length + this.#overdue.length > 0) for (const listener of this.#listeners) listener()
+      if (before.length + this.#overdue.length > 0) {
+        for (const listener of this.#listeners) listener()
+      }
     })
   }
 }

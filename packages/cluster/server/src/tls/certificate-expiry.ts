@@ -33,9 +33,11 @@ export function watchExpiry(
     if (remainingMs > WARNING_PERIOD_MS || logged.get(listener) === state) return
     logged.set(listener, state)
     const fields = { listener, subject: certificate.subject, expires: certificate.validToDate.toISOString() }
-    if (remainingMs < 0)
+    if (remainingMs < 0) {
       logger.log('error', 'a certificate in use has expired, so new connections fail: replace it', fields)
-    else logger.log('warn', 'a certificate in use expires soon: replace it', fields)
+    } else {
+      logger.log('warn', 'a certificate in use expires soon: replace it', fields)
+    }
   }
   let timer: Timer | null = null
   const check = (): void => {

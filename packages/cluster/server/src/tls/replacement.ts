@@ -53,7 +53,9 @@ function isTrusted(leaf: X509Certificate, { ca, cert, pfx, passphrase }: SecureC
   for (const one of chain) {
     const hasSigned = (issuer: X509Certificate): boolean => one.checkIssued(issuer) && one.verify(issuer.publicKey)
     if (roots.some((root) => root.raw.equals(one.raw) || hasSigned(root))) return true
-    for (const other of intermediates) if (hasSigned(other) && intermediates.delete(other)) chain.push(other)
+    for (const other of intermediates) {
+      if (hasSigned(other) && intermediates.delete(other)) chain.push(other)
+    }
   }
   return false
 }

@@ -113,8 +113,9 @@ describe('a listener with SSL', () => {
     }
     const good = as('odd-name.pem')
     expect(await isServed(node, good)).toBe(true)
-    for (const name of ['expired.pem', 'alice.pem', 'server-only.pem'])
+    for (const name of ['expired.pem', 'alice.pem', 'server-only.pem']) {
       expect(await isServed(node, as(name)), name).toBe(false)
+    }
     const weak = { ...good, minVersion: 'TLSv1', ciphers: 'ALL:@SECLEVEL=0' } as const
     expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.2' })).toBe(true)
     expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.1' })).toBe(false)

@@ -29,8 +29,9 @@ it.each([
   { name: 'records that the replica truncated', remote: [[0, 5, EPOCH]], readableTo: 3, uploadedTo: 0 },
 ] as const)('follows the lineage of the replica despite $name', async ({ remote, readableTo, uploadedTo }) => {
   const fixture = await tieredPartition()
-  for (const [startOffset, end, epoch] of remote)
+  for (const [startOffset, end, epoch] of remote) {
     addSegment(fixture, startOffset, end, { epochs: [{ epoch, startOffset }] })
+  }
   const segments = fixture.segments.of(fixture.partition)
   expect(spanFrom(fixture.log, segments, 0)?.to).toBe(readableTo)
   expect(uploadedEnd(fixture.log, segments, 0)).toBe(uploadedTo)

@@ -112,8 +112,9 @@ export class DownloadCache {
       }
       if (result !== undefined || this.#pending.has(key) || this.#queue.length > 0) return
       const aheadBytes = [...this.#prefetched.values()].reduce((sum, one) => sum + one, bytes)
-      if (aheadBytes <= this.limitBytes * PREFETCH_SHARE && this.#enqueue(step.value, client) !== null)
+      if (aheadBytes <= this.limitBytes * PREFETCH_SHARE && this.#enqueue(step.value, client) !== null) {
         this.#prefetched.set(key, bytes)
+      }
       return
     }
   }
@@ -154,8 +155,9 @@ export class DownloadCache {
     const concurrency = dynamicNumber(this.#broker, 'remote.log.reader.threads')
     while (this.#queue.length > 0 && this.#pending.size - this.#queue.length < concurrency && !this.#isThrottled) {
       const { delayMs } = this.#quota
-      if (delayMs === 0) void this.#run(this.#queue.shift()!)
-      else {
+      if (delayMs === 0) {
+        void this.#run(this.#queue.shift()!)
+      } else {
         this.#isThrottled = true
         this.#broker.clock.schedule(Math.min(Math.ceil(delayMs), RETRY_BACKOFF_MS), () => {
           this.#isThrottled = false

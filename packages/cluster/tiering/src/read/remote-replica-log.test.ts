@@ -82,13 +82,16 @@ it('reports exactly the aborted transactions of a read, wherever their markers a
     // Producers 1, 2 and 3 write the offsets 3, 4 and 7. Their markers are at 6, 5 and 8, and the last one stays local.
     for (const step of ['write 1', 'write 2', 'roll', 'abort 2', 'abort 1', 'write 3', 'roll', 'abort 3']) {
       const producer = { producerId: Number(step.at(-1)), producerEpoch: 0, leaderEpoch: EPOCH }
-      if (step === 'roll') log.roll()
-      else if (step.startsWith('abort')) log.appendEndTxnMarker({ ...producer, committed: false, coordinatorEpoch: 0 })
-      else
+      if (step === 'roll') {
+        log.roll()
+      } else if (step.startsWith('abort')) {
+        log.appendEndTxnMarker({ ...producer, committed: false, coordinatorEpoch: 0 })
+      } else {
         log.append(batch(['x'], { ...producer, baseSequence: 0, transactional: true }), {
           origin: 'client',
           leaderEpoch: EPOCH,
         })
+      }
     }
   })
   await clock.drive(applyLocalRetention(log))

@@ -74,12 +74,15 @@ export class RemoteReplicaLog implements RemoteLog {
     }
     if (!this.#log.isTiered || this.#log.state === 'corrupt') return null
     if (this.#gaps.length > 0) return this.#describeGaps()
-    if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset)
+    if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset) {
       return `offset ${this.#lost.offset} cannot be read from the object store: ${this.#lost.message}`
-    if (this.uploadProblem !== null && this.#partition.isLeader)
+    }
+    if (this.uploadProblem !== null && this.#partition.isLeader) {
       return `segments cannot be uploaded: ${this.uploadProblem}`
-    if (this.#hasLostHistory())
+    }
+    if (this.#hasLostHistory()) {
       return 'the log was lost and has restarted at offset 0. Its earlier segments are still in the object store until retention passes their offsets, but cannot be served'
+    }
     return this.verifier.problem
   }
 
@@ -270,8 +273,9 @@ export class RemoteReplicaLog implements RemoteLog {
 
   /** The spans from `offset` to the local start. Throws RemoteLogError at a gap, so that no reader skips records. */
   *#spans(offset: number): Generator<Span> {
-    if (!this.#isLoaded)
+    if (!this.#isLoaded) {
       throw new RemoteLogError(ErrorCode.REPLICA_NOT_AVAILABLE, 'the remote segments are not known yet')
+    }
     let next = offset
     for (const span of remoteSpans(this.#log, this.#segments, offset)) {
       if (span.from > next) break

@@ -67,8 +67,9 @@ export class SegmentReader {
     let expectedOffset: number | null = slot < 0 ? this.#segment.startOffset : null
     while (position < size) {
       const bytes = yield* this.#batchesAt(position, limitBytes + INDEX_SLACK_BYTES)
-      if (expectedOffset === null && !isBatchOfEntry(bytes, index, slot, size - position))
+      if (expectedOffset === null && !isBatchOfEntry(bytes, index, slot, size - position)) {
         throw this.#corruptionError(position, 'index')
+      }
       let [from, to] = [0, 0]
       expectedOffset ??= batchBaseOffset(bytes, 0)
       for (; to < bytes.length; to += batchSizeInBytes(bytes, to)) {
@@ -132,8 +133,9 @@ export class SegmentReader {
     const { size, startOffset } = this.#segment
     let bytes = yield* this.#readBytes(position, length)
     const first = isHeaderComplete(bytes, 0) ? batchSizeInBytes(bytes, 0) : 0
-    if (first === 0 || first < minBatchSize(batchMagic(bytes, 0)) || first > size - position)
+    if (first === 0 || first < minBatchSize(batchMagic(bytes, 0)) || first > size - position) {
       throw this.#corruptionError(position, 'length')
+    }
     if (first > this.#context.settings.cacheBytes / 2) {
       throw new BadObjectError(
         `a batch has ${first} bytes. Set ottla.remote.cache.bytes to at least four times as many`,

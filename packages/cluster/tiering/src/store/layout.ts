@@ -190,8 +190,9 @@ export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
   if (json.compression !== false || json.encryption != null) {
     throw new BadObjectError("Aiven's plug-in has compressed or encrypted the segment. Only Apache Kafka can read it")
   }
-  if (json.chunkIndex?.originalFileSize !== segment.size)
+  if (json.chunkIndex?.originalFileSize !== segment.size) {
     throw new BadObjectError('the manifest has another size than the segment')
+  }
   const rangeOf = (name: IndexName): ByteRange | null => {
     const entry = json.segmentIndexes?.[name]
     if (entry == null && name === 'transaction') return null
@@ -208,7 +209,8 @@ export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
   }
   const manifest = Object.fromEntries(INDEX_NAMES.map((name) => [name, rangeOf(name)])) as Manifest
   // Before Apache Kafka 4.0, the metadata did not say whether a segment has aborted transactions.
-  if (hasChecksums(manifest) && segment.hasAborts && manifest.transaction === null)
+  if (hasChecksums(manifest) && segment.hasAborts && manifest.transaction === null) {
     throw new BadObjectError('the manifest lacks the transaction index')
+  }
   return manifest
 }

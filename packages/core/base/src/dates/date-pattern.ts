@@ -33,10 +33,11 @@ export class DatePattern {
     const letters = [...Object.keys(FIELD_GETTERS), ...Array.from(isLegacy ? 'LSXxZz' : 'LSXxZ')]
     const reserved = isLegacy ? ["'"] : ["'", '[', ']']
     this.#tokens = Array.from(pattern.matchAll(/''|'((?:[^']|'')*)'|([a-zA-Z])\2*|./gs), ([text, quoted, letter]) => {
-      if (letter === undefined ? reserved.includes(text) : !letters.includes(letter))
+      if (letter === undefined ? reserved.includes(text) : !letters.includes(letter)) {
         throw new RangeError(
           `the pattern '${pattern}' contains the unsupported token ${text}. Use ${letters.join(' ')} or quoted text`,
         )
+      }
       if (letter !== undefined) return letterToken(letter, text.length, isLegacy)
       const literal = (quoted ?? text).replaceAll("''", "'")
       return { field: 'literal', syntax: literal, format: () => literal, parse: () => 0 }

@@ -105,8 +105,9 @@ it('S28: behind a trusted proxy, guessing does not even delay the same user', as
     trustedProxies: () => [parseIpNetwork('10.0.0.1')!],
     clock,
   })
-  for (let n = 0; n < 200; n++)
+  for (let n = 0; n < 200; n++) {
     login.identify(requestOf(`alice:${n}`, { 'x-forwarded-for': '10.0.0.7, 10.0.0.66' })).catch(() => {})
+  }
   await clock.runFor(1000)
   const user = await login.identify(requestOf('alice:secret', { 'x-forwarded-for': '10.0.0.7' }))
   expect(user).toEqual({ principal: '10.0.0.7' })

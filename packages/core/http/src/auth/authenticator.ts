@@ -167,8 +167,9 @@ export function tooManyLogins(): HttpError {
 }
 
 function unauthorized(credentials: Credentials | null): HttpError {
-  if (credentials === null)
+  if (credentials === null) {
     return new HttpError(401, 'Log in with the name and password of a Kafka client', 'LOGIN_REQUIRED')
+  }
   if ('bearer' in credentials) return new HttpError(401, 'The bearer token is not accepted', 'LOGIN_REQUIRED')
   return new HttpError(401, 'The name or the password is wrong', 'WRONG_PASSWORD')
 }

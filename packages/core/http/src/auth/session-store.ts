@@ -138,8 +138,9 @@ export class SessionStore<U extends User> {
       // This also keeps the grant's token fresh.
       void session.grant?.accessToken().then((token) => token ?? this.end(key))
       const ageMs = this.#clock.monotonic() - session.verifiedAtMs
-      if (isDeleted !== undefined && (isDeleted(session.user) || ageMs >= LOGIN_LEASE_MS)) this.end(key)
-      else if (ageMs >= LOGIN_RENEWAL_INTERVAL_MS) {
+      if (isDeleted !== undefined && (isDeleted(session.user) || ageMs >= LOGIN_LEASE_MS)) {
+        this.end(key)
+      } else if (ageMs >= LOGIN_RENEWAL_INTERVAL_MS) {
         this.#revalidate(key, session).catch(() => {})
       }
     })

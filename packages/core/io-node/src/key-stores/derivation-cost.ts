@@ -60,7 +60,9 @@ function iterationsIn(values: readonly DerValue[], depth = 0): number {
       const integers = values.slice(at + 1, at + 4).filter((value) => value.tag === INTEGER)
       const [count, r, p] = integers.map((value) => Number.parseInt(value.content.toString('hex'), 16) || 1)
       total += p === undefined ? count! : count! * r! * p
-    } else if ([SEQUENCE, EXPLICIT, OCTET_STRING].includes(tag)) total += iterationsIn(valuesOrNone(content), depth + 1)
+    } else if ([SEQUENCE, EXPLICIT, OCTET_STRING].includes(tag)) {
+      total += iterationsIn(valuesOrNone(content), depth + 1)
+    }
   }
   return total
 }

@@ -65,8 +65,9 @@ function parseJks(bytes: Buffer, password: string | null, keyPassword: string): 
     const key = decryptKey(derContent(take(readUint32()), 0, 1), utf16(keyPassword))
     if (key === null) return null
     let certificates = ''
-    for (let certificatesLeft = readUint32(); certificatesLeft > 0; certificatesLeft--)
+    for (let certificatesLeft = readUint32(); certificatesLeft > 0; certificatesLeft--) {
       certificates += readCertificate()
+    }
     identity ??= { key: pem('PRIVATE KEY', key), certificates }
   }
   return { identity, trusted }

@@ -34,8 +34,9 @@ export function pkcs12Certificates(bytes: Buffer, password: string): string | nu
     return safes.map((safe) => certificatesOf(safe, password, budget)).join('')
   } catch (error) {
     // Damaged bytes, or a wrong password, which gives random bytes.
-    if (error instanceof RangeError || (error as NodeJS.ErrnoException).code?.startsWith('ERR_OSSL') === true)
+    if (error instanceof RangeError || (error as NodeJS.ErrnoException).code?.startsWith('ERR_OSSL') === true) {
       return null
+    }
     throw error
   }
 }

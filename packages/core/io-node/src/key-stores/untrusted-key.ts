@@ -83,8 +83,9 @@ function inputOf(material: KeyMaterial): string {
   if (problem !== null) throw new Error(problem)
   const { key, pfx, passphrase } = material
   const content = pfx ?? key
-  if (content === undefined || Array.isArray(content) || (pfx !== undefined && key !== undefined))
+  if (content === undefined || Array.isArray(content) || (pfx !== undefined && key !== undefined)) {
     throw new Error('exactly one private key is required')
+  }
   return JSON.stringify({ bytes: Buffer.from(content).toString('base64'), isPkcs12: pfx !== undefined, passphrase })
 }
 

@@ -71,8 +71,9 @@ export class ScramExchange {
     const values = parseAttributes(serverFinal)
     const error = values.get('e')
     if (error !== undefined) throw untrustedServerError(`it says "${error}"`)
-    if (values.get('v') !== this.#serverSignature?.toString('base64'))
+    if (values.get('v') !== this.#serverSignature?.toString('base64')) {
       throw untrustedServerError('it does not know the password')
+    }
   }
 }
 

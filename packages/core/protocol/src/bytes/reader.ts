@@ -282,8 +282,9 @@ export class Reader {
       throw new ProtocolError(`array of ${count} elements in ${this.remaining} bytes`)
     }
     this.#elementCount += count
-    if (this.#elementCount > this.#maxElements)
+    if (this.#elementCount > this.#maxElements) {
       throw new ProtocolError(`request with more than ${this.#maxElements} array elements`)
+    }
     if (count > 0) this.#chargeMemory(ELEMENTS_BYTES + count * memory)
     return count
   }

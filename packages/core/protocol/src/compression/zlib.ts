@@ -198,7 +198,8 @@ function withCompressionErrors(name: string, maxOutput: number, run: () => Buffe
     if (typeof code !== 'string') throw error
     throw new CompressionError(`${name}: ${(error as Error).message}`, false, error)
   }
-  if (output.length > maxOutput)
+  if (output.length > maxOutput) {
     throw new CompressionError(`${name}: the output is larger than ${maxOutput} bytes`, true)
+  }
   return output
 }

@@ -38,8 +38,9 @@ function sortInSchemaOrder(found: readonly TagsAtPath[], json: JsonObject): read
   const byPath = new Map(found.map((one) => [one.path, one]))
   const ordered: TagsAtPath[] = []
   const visit = (value: JsonValue, path: string): void => {
-    if (Array.isArray(value)) for (const [index, item] of value.entries()) visit(item, `${path}[${index}]`)
-    else if (value instanceof Map) {
+    if (Array.isArray(value)) {
+      for (const [index, item] of value.entries()) visit(item, `${path}[${index}]`)
+    } else if (value instanceof Map) {
       for (const [name, inner] of value) visit(inner, fieldPath(path, name))
       const here = byPath.get(path)
       if (here !== undefined) ordered.push(here)

@@ -5,8 +5,9 @@ import type { JsonObject, JsonValue } from './json.ts'
 
 export function defaultValue(field: Field, version: number): JsonValue {
   const declared = field.default
-  if (declared !== null)
+  if (declared !== null) {
     return declared.kind === 'null' ? null : declared.kind === 'bool' ? declared.value : declaredNumber(field)
+  }
   const type = field.type
   if (type.kind === 'array') return []
   if (type.kind === 'struct') return defaultStruct(type.struct, version)

@@ -124,15 +124,19 @@ class Encoder {
 
   #value(target: Target, type: FieldType, value: JsonValue, flexible: boolean, path: string): void {
     const writer = target.writer
-    if (type.kind === 'struct') this.struct(target, type.struct, value, path)
-    else if (type.kind === 'array') {
+    if (type.kind === 'struct') {
+      this.struct(target, type.struct, value, path)
+    } else if (type.kind === 'array') {
       if (value !== null && !Array.isArray(value)) throw this.#error(path, 'not an array')
       const count = value === null ? -1 : value.length
       if (flexible) writer.compactCount(count)
       else writer.count(count)
-      for (const [i, item] of (value ?? []).entries())
+      for (const [i, item] of (value ?? []).entries()) {
         this.#value(target, type.element, item, flexible, `${path}[${i}]`)
-    } else this.#primitive(writer, type.name, value, flexible, path)
+      }
+    } else {
+      this.#primitive(writer, type.name, value, flexible, path)
+    }
   }
 
   #primitive(writer: Writer, type: Primitive, value: JsonValue, flexible: boolean, path: string): void {

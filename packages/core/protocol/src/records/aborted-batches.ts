@@ -27,8 +27,9 @@ export class AbortedBatches {
     if (!isTransactional(bytes, at)) return false
     const upcoming = this.#upcoming
     const last = batchLastOffset(bytes, at)
-    while (upcoming.length > 0 && upcoming.at(-1)!.firstOffset <= last)
+    while (upcoming.length > 0 && upcoming.at(-1)!.firstOffset <= last) {
       this.#abortedProducerIds.add(upcoming.pop()!.producerId)
+    }
     const producer = batchProducerId(bytes, at)
     if (!this.#abortedProducerIds.has(producer)) return false
     if (!isControlBatch(bytes, at)) return true

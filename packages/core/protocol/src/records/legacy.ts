@@ -111,19 +111,22 @@ function readWrapped(bytes: Buffer, magic: number, outer: LegacyRecord, appendTi
   // Ignore an incomplete last message, like Kafka.
   while (bytes.length - position >= LOG_OVERHEAD) {
     const length = batchLength(bytes, position)
-    if (length < minLength)
+    if (length < minLength) {
       return errorResult(`Record size ${length} is less than the minimum record overhead (${minLength})`)
+    }
     const end = position + LOG_OVERHEAD + length
     if (end > bytes.length) break
     if (batchMagic(bytes, position) !== magic) {
       return errorResult(`Inner magic ${batchMagic(bytes, position)} does not match outer magic ${magic}`)
     }
-    if (messageCodec(bytes, position) !== CompressionCodec.NONE)
+    if (messageCodec(bytes, position) !== CompressionCodec.NONE) {
       return errorResult('Inner messages must not be compressed')
+    }
     const record = readMessage(bytes, position, end, outer.timestampExact, appendTime)
     if (typeof record === 'string') return errorResult(record)
-    if (records.push(record) > MAX_LEGACY_RECORDS)
+    if (records.push(record) > MAX_LEGACY_RECORDS) {
       return errorResult(`The message has more than ${MAX_LEGACY_RECORDS} records`)
+    }
     position = end
   }
   const last = records.at(-1)

@@ -166,10 +166,17 @@ export class RecordCursor {
     const { offsetDelta, timestampDelta } = this
     this.recordsRead++
     this.offset = this.baseOffset + offsetDelta
-    if (this.usesLogAppendTime) this.timestamp = this.maxTimestamp
-    else if (this.isBaseTimestampSafe && timestampDelta < MAX_SAFE_TIMESTAMP && timestampDelta > -MAX_SAFE_TIMESTAMP) {
+    if (this.usesLogAppendTime) {
+      this.timestamp = this.maxTimestamp
+    } else if (
+      this.isBaseTimestampSafe &&
+      timestampDelta < MAX_SAFE_TIMESTAMP &&
+      timestampDelta > -MAX_SAFE_TIMESTAMP
+    ) {
       this.timestamp = this.baseTimestamp + timestampDelta
-    } else this.timestamp = Number(this.timestampExact)
+    } else {
+      this.timestamp = Number(this.timestampExact)
+    }
     this.sequence = this.baseSequence < 0 ? NO_SEQUENCE : incrementSequence(this.baseSequence, offsetDelta)
     return true
   }
@@ -437,8 +444,9 @@ export class RecordCursor {
     // Each header takes at least two bytes. Reject an impossible count before looping over it.
     if (count > end - this.cursor.position) return this.fail(`Found invalid number of record headers ${count}`)
     this.hasTooManyHeaders = count > MAX_RECORD_HEADERS
-    if (this.hasTooManyHeaders)
+    if (this.hasTooManyHeaders) {
       return this.fail(`A record has ${count} headers, but the limit is ${MAX_RECORD_HEADERS}`)
+    }
     for (let n = 0; n < count; n++) {
       if (!this.readHeader(end)) return this.fail('Found invalid record structure')
     }

@@ -146,17 +146,24 @@ class Parser {
     const flags = new Set<string>()
     for (let at = 3; at < line.words.length; at++) {
       const word = this.#word(line, at)
-      if (word === 'null') nullable = this.#versions(line, this.#word(line, ++at))
-      else if (word === 'default') defaultValue = this.#default(line, this.#word(line, ++at))
-      else if (word === 'flexible') flexible = this.#versions(line, this.#word(line, ++at))
-      else if (word === 'entity') entity = this.#word(line, ++at)
-      else if (word === 'tag') {
+      if (word === 'null') {
+        nullable = this.#versions(line, this.#word(line, ++at))
+      } else if (word === 'default') {
+        defaultValue = this.#default(line, this.#word(line, ++at))
+      } else if (word === 'flexible') {
+        flexible = this.#versions(line, this.#word(line, ++at))
+      } else if (word === 'entity') {
+        entity = this.#word(line, ++at)
+      } else if (word === 'tag') {
         tag = {
           number: this.#integer(line, this.#word(line, ++at)),
           versions: this.#versions(line, this.#word(line, ++at)),
         }
-      } else if (FLAGS.has(word)) flags.add(word)
-      else throw this.#error(line, `unknown attribute ${word}`)
+      } else if (FLAGS.has(word)) {
+        flags.add(word)
+      } else {
+        throw this.#error(line, `unknown attribute ${word}`)
+      }
     }
     return {
       name,

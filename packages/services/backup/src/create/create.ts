@@ -113,8 +113,9 @@ async function copyKeys(
   try {
     const { keyring, warnings } = await backUpKeys(archive, previous, () => readClusterKeys(kafka), cryptography)
     for (const warning of warnings) report.warn(warning)
-    for (const name of keyring.hiddenTopics)
+    for (const name of keyring.hiddenTopics) {
       report.problems.add(`topic ${name} could not be checked for encryption keys`)
+    }
     return keyring
   } catch (error) {
     if (!isUnavailable(error)) throw error
@@ -135,8 +136,9 @@ async function copyKeys(
 async function topicsBeingRestored(kafka: Kafka): Promise<Set<string>> {
   const { topicStates } = await kafka.admin().mirrors.stored().catch(ignoreUnreadableMarks)
   const ongoing = [...topicStates].filter(([, mark]) => mark.isRestore && mark.writableTopicId === undefined)
-  if (ongoing.some(([, mark]) => isClusterRestore(mark)))
+  if (ongoing.some(([, mark]) => isClusterRestore(mark))) {
     throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')
+  }
   return new Set(ongoing.map(([name]) => name))
 }
 

@@ -32,8 +32,9 @@ export async function cutOrder(
 
 /** A registry's topic can have any name, so it is recognized by the keys of its first records. */
 async function isCustomSchemaTopic({ engine }: Kafka, { name, configs, partitions }: SourceTopic): Promise<boolean> {
-  if (topicPolicy(name).owner !== null || partitions.length !== 1 || configs['cleanup.policy'] !== 'compact')
+  if (topicPolicy(name).owner !== null || partitions.length !== 1 || configs['cleanup.policy'] !== 'compact') {
     return false
+  }
   const [range] = await currentRanges(engine, name, {})
   for await (const records of committedRecords(engine, range!, READ_OPTIONS, { skipsOversized: true })) {
     if (records.length > 0) return records.some(({ key }) => REGISTRY_KEY.test(String(key)))

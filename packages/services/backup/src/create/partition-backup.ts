@@ -82,8 +82,9 @@ export class PartitionBackup {
     for (let offset = this.end; offset < end; ) {
       const batches = await this.#fetch(offset, end)
       await this.#checkLeaderChange(pending.at(-1), batches?.[0])
-      if (this.#base === 'continued' && batches !== null && hasHoles(batches, offset))
+      if (this.#base === 'continued' && batches !== null && hasHoles(batches, offset)) {
         return await this.#recopy(end, advance)
+      }
       const from = offset
       for (const batch of batches ?? []) {
         if (offset >= end) break

@@ -24,8 +24,9 @@ function backUp(
 it.each(['request', 'reverse'])('takes a causally consistent cut when leaders respond in %s order', async (order) => {
   const topicsInWriteOrder = ['_schemas', 'contracts', 'orders', 'connect-offsets']
   const kafka = await startSource(topicsInWriteOrder)
-  for (const name of ['contracts', 'orders'])
+  for (const name of ['contracts', 'orders']) {
     await kafka.admin().configs.change({ type: 'topic', name }, { set: { 'cleanup.policy': 'compact' } })
+  }
   // A registry with a custom topic name.
   await kafka.producer().send('contracts', { key: '{"keytype":"NOOP","magic":0}', value: null })
   const admin = kafka.admin()

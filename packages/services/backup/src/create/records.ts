@@ -80,13 +80,15 @@ export class RecordsBackup {
       const ids = new Map(current.map(({ name, id }) => [name, id]))
       const deleted = new Set(topics.filter(({ name, id }) => ids.get(name) !== id))
       const hasRecreated = [...deleted].some(({ name }) => ids.has(name))
-      if (tries < MAX_CUT_ATTEMPTS && (this.#availability.recover(current) || hasRecreated || overtaken.length > 0))
+      if (tries < MAX_CUT_ATTEMPTS && (this.#availability.recover(current) || hasRecreated || overtaken.length > 0)) {
         continue
+      }
       for (const { name } of deleted) warn(`topic ${name} was deleted during the run, and is not part of it`)
-      for (const { copy } of overtaken)
+      for (const { copy } of overtaken) {
         warn(
           `partition ${partitionName(copy.topicPartition)} is deleted faster than it is copied. A group may miss records after a restore`,
         )
+      }
       const saved = topics.filter((topic) => !deleted.has(topic)).map((topic) => this.#save(topic, starts, cuts))
       return { atMs, topics: [...saved, ...(await this.#hiddenTopics(saved))], groups }
     }
@@ -112,8 +114,9 @@ export class RecordsBackup {
     const code = 'TOPIC_AUTHORIZATION_FAILED'
     const refused = absent.filter(({ name }) => failed.get(name)?.code === code)
     const deletedIds = await deletedTopicIds(this.#attempt.kafka, refused)
-    for (const { name } of refused.filter(({ id }) => deletedIds.has(id)))
+    for (const { name } of refused.filter(({ id }) => deletedIds.has(id))) {
       this.#attempt.warn(`topic ${name} was deleted. ACLs would hide a new topic of that name from the backup`)
+    }
     return refused
       .filter(({ id }) => !deletedIds.has(id))
       .map((topic) => ({ ...topic, partitions: topic.partitions.map((previous) => carryForward(previous, code)) }))

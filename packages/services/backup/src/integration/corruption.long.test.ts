@@ -63,8 +63,9 @@ describe.for(Array.from({ length: last - first + 1 }, (_, n) => first + n))('see
     const random = new SimRandom(seed)
     const key = random.pick(site.keys('runs/'))
     const run = JSON.parse(intact.get(key)!.toString().split('\n')[1]!) as Run
-    if (random.chance(0.5)) forgeField(run, random)
-    else {
+    if (random.chance(0.5)) {
+      forgeField(run, random)
+    } else {
       const chunk = random.pick(run.topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks)))
       const forged = forgeBatches(intact.get(chunk.key)!, random)
       site.bucket.objects.set(chunk.key, forged)

@@ -44,10 +44,11 @@ it('a Streams application resumes with exact totals after the cluster is lost', 
   const { clock } = site.source.cluster
   await site.run(site.kafka.admin().topics.create(['numbers', 'totals'].map((name) => ({ name, partitions: 3 }))))
   const clients = [site.source.cluster.client(), site.source.cluster.client()]
-  for (const client of clients)
+  for (const client of clients) {
     adder(client)
       .run()
       .catch(() => {})
+  }
   const load = async (): Promise<void> => {
     const producer = site.kafka.producer()
     for (let value = 1; ; value++) {
@@ -72,14 +73,16 @@ it('a Streams application resumes with exact totals after the cluster is lost', 
     expect(await recordsOf(site, kafka, 'totals')).not.toEqual([])
     const streams = adder(kafka)
     const running = streams.run()
-    for (const value of [1, 2, 3, 4, 5])
+    for (const value of [1, 2, 3, 4, 5]) {
       await site.run(kafka.producer().send(topic('numbers', FORM), { key: 'late', value }))
+    }
     await site.pass(10_000)
     await site.run(streams.close())
     await running
     const expected: Record<string, number> = {}
-    for (const [, value] of await recordsOf(site, kafka, 'numbers'))
+    for (const [, value] of await recordsOf(site, kafka, 'numbers')) {
       expected[`class-${value % 5}`] = (expected[`class-${value % 5}`] ?? 0) + value
+    }
     expect(Object.fromEntries(await recordsOf(site, kafka, 'totals'))).toEqual(expected)
     await site.destroy(target)
   }

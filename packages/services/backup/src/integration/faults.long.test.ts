@@ -98,7 +98,9 @@ it('a restore interrupted after any request resumes, even if the backup has gain
       () => false,
     )
     const hasBegun = (await site.run(target.kafka.admin().mirrors.stored())).topicStates.size > 0
-    if (hasBegun) for (const [key, bytes] of newer) site.bucket.objects.set(key, bytes)
+    if (hasBegun) {
+      for (const [key, bytes] of newer) site.bucket.objects.set(key, bytes)
+    }
     expect(await site.restore(target.kafka)).toMatchObject({ topics: 2 })
     await expectRestored(site, target.kafka)
     await site.destroy(target)
@@ -248,8 +250,9 @@ it.for(['deleted', 'recreated'])('a topic that is %s before any request does not
     const target = await site.newCluster()
     await site.restore(target.kafka)
     expect(await site.read(target.kafka, 'orders')).toEqual(['0:a'])
-    if (run.topics > 1)
+    if (run.topics > 1) {
       expect(['0:a=old,1:b=old', '0:c=new']).toContain((await site.read(target.kafka, 'doomed')).join())
+    }
     await site.destroy(target)
     if (change === 'recreated') await site.run(topics.delete('doomed'))
   }

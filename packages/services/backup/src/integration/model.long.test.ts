@@ -124,7 +124,9 @@ class History {
     const isCommit = this.#random.chance(0.5)
     await this.#site.run(isCommit ? transaction.commit() : transaction.abort())
     const nowMs = await this.#site.pass(50)
-    if (isCommit) for (const record of records) record.committedAtMs = nowMs
+    if (isCommit) {
+      for (const record of records) record.committedAtMs = nowMs
+    }
   }
 
   async #commitOffset(topic: string, partition: number): Promise<void> {
@@ -249,6 +251,7 @@ it.for(Array.from({ length: lastSeed - firstSeed + 1 }, (_, n) => firstSeed + n)
   expect((await site.run(verifyBackup(site.store, site.source.cluster.clock))).problems).toEqual([])
   const { runs } = history
   const moments = history.moments.filter(({ atMs }) => atMs > runs[0]!.atMs)
-  for (const moment of [...runs, ...Array.from({ length: 12 }, () => random.pick(moments))])
+  for (const moment of [...runs, ...Array.from({ length: 12 }, () => random.pick(moments))]) {
     await checkRestore(site, runs, moment, random.chance(0.2) ? random.pick(TOPICS) : null)
+  }
 })

@@ -11,13 +11,14 @@ it('restores a deleted topic into its live cluster, with the offsets of idle gro
   const site = await Site.start(3)
   const { groups, topics } = site.kafka.admin()
   for (const topic of ['orders', 'other']) await site.write(topic, ['a', 'b'])
-  for (const group of ['idle', 'busy'])
+  for (const group of ['idle', 'busy']) {
     await site.run(
       groups.commit(group, [
         { ...ORDERS, offset: 1 },
         { topic: 'other', partition: 0, offset: 1 },
       ]),
     )
+  }
   const { atMs } = await site.backUp()
   await expect(restore(site)).rejects.toThrow('already exists')
   await expect(restore(site, { as: '_schemas' })).rejects.toThrow('state of a service')
@@ -59,8 +60,9 @@ it('resumes or cancels one interrupted restore, which does not block backups', a
   await restore(site, { as: 'complete' })
   const lastChunk = site.keys('records/').at(-1)
   site.bucket.fault = (_, key) => (key === lastChunk ? 'fail' : undefined)
-  for (const as of ['resumed', 'cancelled'])
+  for (const as of ['resumed', 'cancelled']) {
     await expect(restore(site, { as, schemaCheck: false })).rejects.toThrow('simulated')
+  }
   site.bucket.heal()
   await site.write('orders', ['c'])
   expect(await site.backUp()).toMatchObject({ topics: 2 })

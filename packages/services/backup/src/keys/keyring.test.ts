@@ -210,7 +210,9 @@ describe('an erasure', () => {
   it('takes effect when two runs overtake it', async () => {
     const fixture = await backedUp()
     await updateKeyring(fixture.archive, EXPECTED, async (keyring) => {
-      if (keyring.generation === 1) for (const _ of [1, 2]) await fixture.run()
+      if (keyring.generation === 1) {
+        for (const _ of [1, 2]) await fixture.run()
+      }
       return withoutKeys(keyring, () => true, cryptography)
     })
     expect(await fixture.states()).toEqual({})
@@ -233,7 +235,9 @@ it('a key stays restorable until it is erased and never returns, despite acciden
     const erased = new Set<string>()
     const run = async (): Promise<void> => {
       const { generation } = (await fixture.run()).keyring
-      for (const { key, value } of fixture.log.records) if (value !== null) saved.push({ key, value, generation })
+      for (const { key, value } of fixture.log.records) {
+        if (value !== null) saved.push({ key, value, generation })
+      }
     }
     const erase = async (index: number): Promise<void> => {
       if (saved.length === 0) return

@@ -84,7 +84,9 @@ export class CutFinder {
   async #initialCut(log: SavedLog): Promise<Cut> {
     const cut: Cut = { log, offset: await this.#offsetAtTime(log), pending: [] }
     const below = log.chunks.filter(({ to }) => to <= cut.offset)
-    for (const { markers } of below) for (const marker of markers) this.#observeMarker(marker)
+    for (const { markers } of below) {
+      for (const marker of markers) this.#observeMarker(marker)
+    }
     const before = new OpenTransactions(below.at(-1)?.open ?? [])
     let open: Map<string, PendingTransaction> | null = null
     const begin = (transaction: OpenTransaction): [string, PendingTransaction] => {
@@ -167,8 +169,9 @@ export class CutFinder {
   }
 
   #matchesByTime({ marker, epoch, producerId }: PendingTransaction, seen: Marker | undefined): boolean {
-    if (marker!.epoch !== epoch || seen?.epoch !== epoch || marker!.atMs > seen.atMs + 20 * MARKER_MATCH_WINDOW_MS)
+    if (marker!.epoch !== epoch || seen?.epoch !== epoch || marker!.atMs > seen.atMs + 20 * MARKER_MATCH_WINDOW_MS) {
       return false
+    }
     this.#warn(
       `producer ${producerId} has ended transactions near this time with the protocol from before Kafka 4.0. Their markers are matched by time, so one of them may be restored in part`,
     )

@@ -51,8 +51,9 @@ export class GroupOffsets {
         replay.next = batchNextOffset(batch, 0)
       }
     }
-    for (const { producerId, isCommit } of outcomes)
+    for (const { producerId, isCommit } of outcomes) {
       if (isCommit) applyCommits(replay, replay.open.get(producerId) ?? [])
+    }
   }
 
   commits(): Commit[] {

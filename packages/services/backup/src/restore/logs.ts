@@ -83,8 +83,9 @@ function joinRuns(
   // If an abort marker is among the missing batches, the producer's next commit marker would expose aborted records.
   const hasMissingBatches = gap !== undefined || added.some(({ hasHoles }) => hasHoles)
   const beforeMissing = [earlier, ...added.filter(({ to }) => to < later.start)]
-  if (hasMissingBatches && beforeMissing.some(({ open }) => open.length > 0))
+  if (hasMissingBatches && beforeMissing.some(({ open }) => open.length > 0)) {
     return holdBack(old, `partition ${partitionName(at)} had an open transaction, and was purged or compacted`)
+  }
   return { ...old, chunks: [...old.chunks, ...added], maxCut: later.cut, gap }
 }
 

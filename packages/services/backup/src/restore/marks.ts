@@ -81,8 +81,9 @@ async function awaitPropagation(kafka: Kafka, key: string, value: string | undef
     const deadline = kafka.engine.deadline(PROPAGATION_TIMEOUT_MS)
     for (let actual; (actual = await kafka.admin().configs.defaultAt(id, key, {})) !== value; ) {
       if (actual === null) return false
-      if (!(await deadline.backOff()))
+      if (!(await deadline.backOff())) {
         throw new BackupError(`broker ${id} does not have the config ${key}. Is another restore running?`)
+      }
     }
   }
   return true
@@ -113,10 +114,13 @@ export async function cancelRestore(kafka: Kafka, topic?: string): Promise<strin
   const restoreIds = new Set(ongoing.map(([, { linkId }]) => linkId))
   const names = [...marks].flatMap(([name, { linkId }]) => (restoreIds.has(linkId) ? name : []))
   if (names.length === 0) return []
-  if (names.some((name) => marks.get(name)!.writableTopicId !== undefined))
+  if (names.some((name) => marks.get(name)!.writableTopicId !== undefined)) {
     throw new BackupError('this restore is complete except for its last step. Run it again')
+  }
   const { failed } = await partial(kafka.admin().topics.delete(names))
-  for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  for (const error of failed.values()) {
+    if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  }
   await writeMarks(
     kafka,
     names.map((name) => [name, null]),

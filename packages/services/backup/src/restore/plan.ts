@@ -34,11 +34,13 @@ export function resolveRestorePoint(
   const [attempt, time] = ongoingRestoreId?.split('@') ?? []
   const last = all.at(-1)!
   const atMs = requestedMs ?? (all.some((run) => run.attempt === attempt) ? Number(time) : last.atMs)
-  if (atMs > last.atMs)
+  if (atMs > last.atMs) {
     throw new BackupError(`the backup ends at ${formatTime(last.atMs)}. Choose an earlier time, or none`)
+  }
   const first = all[0]!
-  if (atMs < first.atMs && first.number > 1)
+  if (atMs < first.atMs && first.number > 1) {
     throw new BackupError(`the runs before ${formatTime(first.atMs)} have been pruned. Choose a later time`)
+  }
   const runs = all.slice(0, all.findIndex((run) => run.atMs >= atMs) + 1)
   return { id: `${runs.at(-1)!.attempt}@${atMs}`, runs, atMs }
 }
@@ -57,8 +59,9 @@ export async function planRestore(
     for (const text of last.warnings) report.warn(`run ${last.number}: ${text}`)
     for (const text of state.problems ?? []) report.problems.add(`run ${state.number}: ${text}`)
   }
-  for (const text of describeUnavailable(last.topics.filter(({ name }) => isInScope(name))))
+  for (const text of describeUnavailable(last.topics.filter(({ name }) => isInScope(name)))) {
     report.problems.add(`run ${last.number}: ${text}`)
+  }
   const all = logsAt(runs, atMs)
   const logs = all.flatMap(({ partitions }) => partitions)
   const cuts = new CutFinder(archive, atMs, report.warnInexact)
@@ -66,10 +69,11 @@ export async function planRestore(
   const cutsInScope = [...cuts.all.values()].filter(({ log }) => isInScope(log.topic))
   if (atMs < state.atMs) {
     const firstRun = `the first run (${formatTime(state.atMs)})`
-    if (!cutsInScope.some(({ log }) => log.chunks.some(({ firstMs }) => firstMs > 0 && firstMs <= atMs)))
+    if (!cutsInScope.some(({ log }) => log.chunks.some(({ firstMs }) => firstMs > 0 && firstMs <= atMs))) {
       throw new BackupError(
         `${formatTime(atMs)} is before ${firstRun} and before its oldest record. Choose a later time`,
       )
+    }
     report.problems.add(
       `the restore point is before ${firstRun}. Topics and configs are those of that run, and anything deleted before it is missing`,
     )
@@ -77,14 +81,16 @@ export async function planRestore(
   for (const cut of cutsInScope) reportLosses(cut, report)
   // A partition that is held back inherits the omissions of the earlier run.
   const heldBack = new Set(cutsInScope.flatMap(({ log }) => (log.heldBack === undefined ? [] : log.topic)))
-  for (const text of describeUnavailable(state.topics.filter(({ name }) => heldBack.has(name))))
+  for (const text of describeUnavailable(state.topics.filter(({ name }) => heldBack.has(name)))) {
     report.problems.add(`run ${state.number}: ${text}`)
+  }
   // Offsets from after the point in time would skip records.
   const saved = state.atMs <= atMs ? state.groups : []
-  if (saved.length < state.groups.length)
+  if (saved.length < state.groups.length) {
     report.problems.add(
       `the backup has no offsets from this time for: ${formatNames(state.groups.map(({ groupId }) => groupId))}`,
     )
+  }
   const groups = new Map([...saved, ...replayed].map((group) => [group.groupId, group]))
   const topics = all.filter(({ name }) => name !== GROUP_TOPIC)
   return {

@@ -50,8 +50,9 @@ export async function restoreBackup(
     )
   }
   const ownMarks = new Map([...marks].filter(([, { linkId }]) => linkId === point.id))
-  if ([...ownMarks.values()].some(({ writableTopicId }) => writableTopicId !== undefined))
+  if ([...ownMarks.values()].some(({ writableTopicId }) => writableTopicId !== undefined)) {
     return await finishRestore(kafka, archive, point, ownMarks, options)
+  }
   const auditTopic = await auditTopicOf(kafka)
   const used = await usedTopics(kafka, (name) => ownMarks.has(name) || name === auditTopic)
   if (used.length > 0) throw notEmptyError(used)
@@ -101,10 +102,11 @@ async function finishRestore(
   const plan = await planRestore(archive, point, options, report)
   // Topics that have been deleted or recreated since must not be reported as restored.
   const missing = plan.topics.map(({ name }) => name).filter((name) => !marks.has(name))
-  if (missing.length > 0)
+  if (missing.length > 0) {
     throw new BackupError(
       `this cluster was restored before, and has lost ${formatNames(missing)} since. Use --topic, or an empty cluster`,
     )
+  }
   if (options.settings !== false) await restoreSettings(kafka, plan.state, report, { validateOnly: true })
   return { ...resultOf(point, marks.size, report), wasComplete }
 }

@@ -74,7 +74,9 @@ async function readSavedSchemas(archive: Archive, cut: Cut): Promise<SchemaVersi
   const registry: Registry = new Map()
   for (const chunk of chunksBelow(cut)) {
     for (const batch of await archive.chunk(chunk)) {
-      for (const record of recordsOf(batch)) if (record.offset < cut.offset) applyRecord(registry, record)
+      for (const record of recordsOf(batch)) {
+        if (record.offset < cut.offset) applyRecord(registry, record)
+      }
     }
   }
   return [...registry.values()]
@@ -138,7 +140,9 @@ async function scanRecords(
   const advance = startStep(observer, 'bytes checked', sum(cuts.flatMap(chunksBelow).map(({ size }) => size)))
   await forEachConcurrently(cuts, CONCURRENCY, async (cut) => {
     for (const chunk of chunksBelow(cut)) {
-      for (const batch of await archive.chunk(chunk)) if (!isControlBatch(batch, 0)) scanBatch(batch, cut)
+      for (const batch of await archive.chunk(chunk)) {
+        if (!isControlBatch(batch, 0)) scanBatch(batch, cut)
+      }
       advance(chunk.size)
     }
   })

@@ -70,18 +70,21 @@ export async function restoreTopics(
 ): Promise<Map<string, MirrorTopicState>> {
   const { kafka, point, plan, report, options } = context
   const deviations = [...report.problems, ...report.uncertainties]
-  if (options.exact === true && deviations.length > 0)
+  if (options.exact === true && deviations.length > 0) {
     throw new BackupError(`nothing was restored, because the result may not be exact: ${deviations.join('; ')}`)
+  }
   const replaced = plan.topics.find(({ name, id }) => (ownMarks.get(name)?.sourceTopicId ?? id) !== id)
-  if (replaced !== undefined)
+  if (replaced !== undefined) {
     throw new BackupError(
       `the interrupted restore used another incarnation of topic ${replaced.name}. Run: ottla backup cancel`,
     )
+  }
   const expired = options.retention === false ? [] : expiredTopics(plan, kafka.engine.world.clock.now())
-  if (expired.length > 0)
+  if (expired.length > 0) {
     report.warn(
       `the brokers will delete records that are older than retention.ms in: ${formatNames(expired)}. --no-retention keeps them`,
     )
+  }
   const newTopics = await adaptTopics(kafka, topics, options.retention === false, report.warn)
   await createTopics(kafka, newTopics, true)
 

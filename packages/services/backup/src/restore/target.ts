@@ -60,8 +60,9 @@ export async function adaptTopics(
     )
   }
   const fewer = topics.filter(({ replicas }) => replicas > brokers.length).map(({ name }) => name)
-  if (fewer.length > 0)
+  if (fewer.length > 0) {
     warn(`this cluster has too few brokers, so these topics get fewer replicas: ${formatNames(fewer)}`)
+  }
   return topics.map(({ name, partitions, replicas, configs }) => {
     const supported = Object.entries(configs).filter(([key]) => {
       if (!topicConfigs.has(key)) warn(`Ottla does not have the topic config ${key}, so it is not restored`)
@@ -99,15 +100,17 @@ export async function createTopics(kafka: Kafka, newTopics: readonly NewTopic[],
   const mismatched = newTopics
     .filter(({ name, partitions }) => (counts.get(name) ?? partitions) !== partitions)
     .map(({ name }) => name)
-  if (mismatched.length > 0)
+  if (mismatched.length > 0) {
     throw new BackupError(
       `these empty topics have a different partition count than in the backup: ${formatNames(mismatched)}. Delete them`,
     )
+  }
   const missing = newTopics.filter(({ name }) => !counts.has(name))
   for (let at = 0; at < missing.length; at += TOPICS_PER_REQUEST) {
     const { failed } = await partial(topics.create(missing.slice(at, at + TOPICS_PER_REQUEST), { validateOnly }))
-    for (const [name, error] of failed)
+    for (const [name, error] of failed) {
       throw new BackupError(`topic ${name} cannot be created: ${error.message}`, { cause: error })
+    }
   }
   const existing = newTopics.filter(({ name }) => counts.has(name))
   await forEachConcurrently(existing, CONCURRENCY, async ({ name, configs: set = {} }) => {

@@ -67,10 +67,11 @@ export async function restoreTopic(
 }
 
 async function checkNameIsFree(kafka: Kafka, name: string): Promise<void> {
-  if (isControlTopic(name, await fetchControlResources(kafka.engine)))
+  if (isControlTopic(name, await fetchControlResources(kafka.engine))) {
     throw new BackupError(
       `topic ${name} holds the state of a service. Restore the whole cluster, or choose another name with --as`,
     )
+  }
   const mark = (await kafka.admin().mirrors.stored()).topicStates.get(name)
   if (mark !== undefined && mark.writableTopicId === undefined) {
     throw new BackupError(
@@ -79,8 +80,9 @@ async function checkNameIsFree(kafka: Kafka, name: string): Promise<void> {
         : `topic ${name} belongs to the mirror ${mark.mirror}. Choose another name with --as`,
     )
   }
-  if ((await kafka.admin().topics.list({ internal: true })).some((topic) => topic.name === name))
+  if ((await kafka.admin().topics.list({ internal: true })).some((topic) => topic.name === name)) {
     throw new BackupError(`topic ${name} already exists. Delete it, or choose another name with --as`)
+  }
 }
 
 function selectTopic(plan: RestorePlan, topic: string, name: string): RestorePlan {
@@ -104,10 +106,11 @@ async function checkDataKeys(
     (saved) => saved.topic.startsWith(DATA_KEY_TOPIC) && subjects.includes(propertiesOf(saved.key)['subject']),
   )
   if (needed.length === 0) return
-  if (name !== topic)
+  if (name !== topic) {
     report.warn(
       `encryption keys belong to the subjects of ${topic}, which consumers of ${name} must use to decrypt fields`,
     )
+  }
   const available = new Set(liveRecords((await readClusterKeys(kafka)).topics).map(identityOf))
   if (needed.every((key) => available.has(identityOf(key)))) return
   report.problems.add(

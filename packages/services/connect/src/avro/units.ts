@@ -6,17 +6,22 @@ import { DataError } from '../errors.ts'
  * DataError if a decimal or a time would then mean something else.
  */
 export function checkUnits(own: Avro, stored: Avro, path = 'the value'): void {
-  if (own.kind === 'union') for (const branch of own.branches) checkUnits(branch, stored, path)
-  else if (stored.kind === 'union') {
+  if (own.kind === 'union') {
+    for (const branch of own.branches) checkUnits(branch, stored, path)
+  } else if (stored.kind === 'union') {
     const sameKind = stored.branches.filter(({ kind }) => kind === own.kind)
     const sameName = sameKind.filter((one) => 'name' in one && 'name' in own && one.name === own.name)
     const [branch] = [...sameName, ...sameKind, ...stored.branches.filter(({ kind }) => kind !== 'null')]
     if (branch !== undefined) checkUnits(own, branch, path)
-  } else if (own.kind === 'array' && stored.kind === 'array') checkUnits(own.items, stored.items, path)
-  else if (own.kind === 'map' && stored.kind === 'map') checkUnits(own.values, stored.values, path)
-  else if (own.kind === 'record' && stored.kind === 'record') {
+  } else if (own.kind === 'array' && stored.kind === 'array') {
+    checkUnits(own.items, stored.items, path)
+  } else if (own.kind === 'map' && stored.kind === 'map') {
+    checkUnits(own.values, stored.values, path)
+  } else if (own.kind === 'record' && stored.kind === 'record') {
     const types = new Map(stored.fields.map(({ name, type }) => [name, type]))
-    for (const { name, type } of own.fields) if (types.has(name)) checkUnits(type, types.get(name)!, name)
+    for (const { name, type } of own.fields) {
+      if (types.has(name)) checkUnits(type, types.get(name)!, name)
+    }
   } else if (!haveSameUnit(own, stored)) {
     throw new DataError(`${path} is ${unitName(own)}, but the schema in the registry has ${unitName(stored)}`)
   }

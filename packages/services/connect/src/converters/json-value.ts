@@ -61,8 +61,9 @@ function plainToJson(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Decimal) return value
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')
   if (Array.isArray(value)) return value.map(plainToJson)
-  if (value instanceof Date)
+  if (value instanceof Date) {
     throw new DataError('schemaless JSON cannot represent dates or times. Convert them to strings or numbers first')
+  }
   const entries = value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(value)
   return Object.fromEntries(entries.map(([key, one]) => [String(key), plainToJson(one)]))
 }

@@ -14,8 +14,9 @@ export function explainFailure(error: unknown, connection: Props): Error {
       `the database requires a password for the user ${user}. Write ${protocol}//${user}:PASSWORD@${host}${pathname}`,
     )
   }
-  if (code === '28P01' || code === 'ER_ACCESS_DENIED_ERROR')
+  if (code === '28P01' || code === 'ER_ACCESS_DENIED_ERROR') {
     return new ConfigError(`the database refuses the user ${user} with this password. Correct them in the address`)
+  }
   if (code === '3D000' || code === 'ER_BAD_DB_ERROR') {
     return new ConfigError(
       `there is no database ${decodeURIComponent(pathname.slice(1))} at ${host}. Correct the end of the address`,

@@ -13,8 +13,9 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
   const { collections, isReplicaSet } = await inspectDatabase(uri)
   const common = { 'connection.uri': uri, database }
   if (topics.length > 0) {
-    if (tables.length > 0 && tables.length !== topics.length)
+    if (tables.length > 0 && tables.length !== topics.length) {
       throw new ConfigError('name one collection for each topic, in the same order')
+    }
     return topics.map((topic, at) => ({
       name: safeName(`${topic}-to-${database}`),
       topics: [],

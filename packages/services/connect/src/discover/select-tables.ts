@@ -17,8 +17,9 @@ export function selectTables<T extends Pick<Table, 'name' | 'isReadable'>>(
       ? tables
       : requested.map((name) => {
           const table = tables.find((one) => one.name === name || `public.${one.name}` === name)
-          if (table === undefined)
+          if (table === undefined) {
             throw new ConfigError(`there is no table ${name} in ${database}. There are: ${names}`)
+          }
           return table
         })
   const hidden = found.find(({ isReadable }) => !isReadable)

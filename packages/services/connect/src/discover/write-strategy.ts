@@ -21,10 +21,13 @@ export function chooseWriteStrategy(
   const isInKey = keyFields === 'primary key' || keys.every((name) => keyFields.includes(name))
   const deletes = isInKey && (isKeyPrimitive ? keys.length === 1 : keys.length > 0)
   const steps: Record<string, Props> = hasChanges ? { row: UNWRAP } : {}
-  if (!deletes) steps['rows'] = { type: `${TRANSFORMS}.Filter`, predicate: 'empty' }
+  if (!deletes) {
+    steps['rows'] = { type: `${TRANSFORMS}.Filter`, predicate: 'empty' }
+  }
   // The sampled keys may match this field by coincidence, so only tombstones rely on the record key.
-  else if (isKeyPrimitive)
+  else if (isKeyPrimitive) {
     steps['key'] = { type: `${TRANSFORMS}.ValueToKey`, fields: keys[0]!, predicate: 'empty', negate: 'true' }
+  }
   const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }
   const settings = {
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),

@@ -194,8 +194,9 @@ const pluginRoutes: readonly Route[] = [
     path: '/connector-plugins/:plugin/config',
     run: ({ worker, path }) => {
       const type = findPlugin([...converters, ...transformations, ...predicates], path['plugin'])
-      if (type !== undefined)
+      if (type !== undefined) {
         return Object.entries(type.config).map(([name, key], at) => definitionOf([name, key, null], at))
+      }
       const connector = worker.plugins.find(path['plugin']!)
       if (connector === null) throw new HttpError(404, `Unknown plugin ${path['plugin']}.`)
       return describedKeys(connector, {}).map(definitionOf)

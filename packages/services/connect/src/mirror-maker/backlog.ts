@@ -67,8 +67,9 @@ async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): 
   const side = config['offset-syncs.topic.location'] as Side
   const syncsTopic = offsetSyncsTopic(config)
   const syncs = new OffsetSyncs()
-  if ((await (await clusters.admin(side)).topics.list(call)).some(({ name }) => name === syncsTopic))
+  if ((await (await clusters.admin(side)).topics.list(call)).some(({ name }) => name === syncsTopic)) {
     await syncs.catchUp(await clusters.kafka(side, 'consumer'), syncsTopic, signal)
+  }
   const partitions = await partitionsOf(source, topics, syncs, call)
   // The sizes need DESCRIBE on the cluster, which MirrorMaker may not have.
   const directories = await admin.cluster.logDirectories(undefined, call).catch((): LogDirectory[] => [])
@@ -139,7 +140,9 @@ async function partitionsOf(
     if (stored !== null && log !== null) {
       const { position } = await findResumption(source, stored, { ...one, log }, call.signal)
       one.copied = Math.min(one.copied, position.offset)
-    } else if (one.copied > one.end) one.copied = one.start
+    } else if (one.copied > one.end) {
+      one.copied = one.start
+    }
   })
   return partitions
 }

@@ -54,8 +54,9 @@ export function parseFlows(file: Props, targets: readonly string[] = []): Flow[]
   if (misspelled.length > 0) throw new ConfigError(misspelled.join('\n'))
   const clusters = clustersOf(file)
   const unknown = targets.find((name) => !clusters.includes(name))
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new ConfigError(`there is no cluster ${unknown}. The file has ${clusters.join(', ')}`)
+  }
   const flows = clusters.flatMap((source) =>
     clusters
       .filter((target) => target !== source && (targets.length === 0 || targets.includes(target)))
@@ -64,8 +65,9 @@ export function parseFlows(file: Props, targets: readonly string[] = []): Flow[]
   const running = flows.filter(
     ({ isEnabled, connectors }) => isEnabled || isTrue(connectors, 'emit.heartbeats.enabled', true),
   )
-  if (running.length === 0)
+  if (running.length === 0) {
     throw new ConfigError('no replication flow is enabled. Enable one, for example A->B.enabled=true')
+  }
   return running
 }
 
@@ -154,8 +156,9 @@ export function withoutSecrets(props: Props): Props {
  * so write access to the config topic exposes neither passwords nor local files.
  */
 export function withSecrets(flow: Flow, stored: Props): Props {
-  if (!CONNECTORS.some((one) => one.class === stored['connector.class']))
+  if (!CONNECTORS.some((one) => one.class === stored['connector.class'])) {
     throw new ConfigError('MirrorMaker runs only its own three connectors')
+  }
   const isLocal = (name: string): boolean => isSecret(name) || ADDRESS.test(name)
   return { ...filterProps(stored, (name) => !isLocal(name)), ...filterProps(flow.connectors, isLocal) }
 }

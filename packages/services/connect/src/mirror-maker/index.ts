@@ -100,8 +100,9 @@ async function logBacklog(flow: Flow, logger: Logger, signal: AbortSignal): Prom
     const { records, diskLastsMs, retentionLastsMs, lost } = await backlogOf(flow, logger, signal)
     const lasts = { diskLastsHours: hours(diskLastsMs), retentionLastsHours: hours(retentionLastsMs) }
     logger.log('warn', 'records wait in the source', { flow: flow.name, records, ...lasts })
-    for (const range of lost)
+    for (const range of lost) {
       logger.log('error', 'the source has deleted records that were not copied', { flow: flow.name, ...range })
+    }
   } catch (error) {
     const reason = (error as Error).message
     if (!signal.aborted) logger.log('warn', 'the backlog is unknown', { flow: flow.name, reason })

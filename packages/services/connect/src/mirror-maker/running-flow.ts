@@ -47,8 +47,9 @@ export class RunningFlow {
         this.problem = hidePasswords((error as Error).message)
         // Log each kind of error once per outage, which may last for days.
         const kind = (error as { code?: string }).code ?? this.problem
-        if (!loggedErrors.has(kind))
+        if (!loggedErrors.has(kind)) {
           this.#logger.log('warn', 'a flow waits for its target', { flow: this.flow.name, reason: this.problem })
+        }
         loggedErrors.add(kind)
       } finally {
         await disconnect(kafka)
@@ -95,8 +96,9 @@ export class RunningFlow {
     for (const connector of CONNECTORS) {
       const config = withoutSecrets(propsOf(this.flow, connector))
       const name = config['name']!
-      if (!isDeepStrictEqual({ ...configs.get(name)?.config }, config))
+      if (!isDeepStrictEqual({ ...configs.get(name)?.config }, config)) {
         await configs.write({ type: 'connector', connector: name, config })
+      }
     }
   }
 }

@@ -99,8 +99,9 @@ function valueAs(value: unknown, type: SchemaType, schema: Schema | null): unkno
   ) {
     throw new DataError(`Cast cannot change ${kindOf(value)} to ${type}`)
   }
-  if (type === 'boolean')
+  if (type === 'boolean') {
     return typeof plain === 'string' ? plain.toLowerCase() === 'true' : Boolean(Math.trunc(Number(plain)))
+  }
   const bits = BITS[type]
   return bits === undefined ? floatOf(plain, type) : integerOf(plain, type, bits)
 }

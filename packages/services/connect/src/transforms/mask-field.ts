@@ -35,8 +35,9 @@ function maskValue(value: unknown, replacement: string | null): unknown {
     if (Number.isNaN(number)) throw new DataError(`a number cannot become ${JSON.stringify(replacement)}`)
     return number
   }
-  if (replacement !== null)
+  if (replacement !== null) {
     throw new DataError(`only strings and numbers can have a replacement, and not ${kindOf(value)}`)
+  }
   if (typeof value === 'boolean') return false
   if (value instanceof Date) return new Date(0)
   if (Array.isArray(value)) return []

@@ -14,16 +14,18 @@ export const setSchemaMetadata: readonly TransformationType[] = keyValueTransfor
   'SetSchemaMetadata',
   config,
   ({ 'schema.name': name, 'schema.version': version, [USE_DEFAULTS]: defaults }) => {
-    if (name === null && version === null)
+    if (name === null && version === null) {
       throw new ConfigError('SetSchemaMetadata needs `schema.name` or `schema.version`')
+    }
     const changed = oncePerSchema((schema) => ({
       ...schema,
       ...(name === null ? {} : { name }),
       ...(version === null ? {} : { version }),
     }))
     return ({ schema, value }) => {
-      if (schema === null && (value ?? null) !== null)
+      if (schema === null && (value ?? null) !== null) {
         throw new DataError('SetSchemaMetadata needs a record with a schema')
+      }
       const isStruct = schema?.type === 'struct' && (value ?? null) !== null
       const filled = isStruct ? structFields(schema, value, 'SetSchemaMetadata', defaults) : value
       return { schema: schema === null ? null : changed(schema), value: filled }

@@ -79,8 +79,9 @@ export function allowedPath(path: string): string {
       .filter((one) => one !== '')
       .map(resolveRealPath)
       .some(isInside)
-  )
+  ) {
     return real
+  }
   throw new ConfigError(`connectors may not use ${path}: it is not in ${PATHS_CONFIG} in the settings of the worker`)
 }
 
@@ -111,8 +112,9 @@ function resolveRealPath(given: string): string | null {
 
 function parseAddress(entry: string): NonNullable<Scope['addresses']>[number] {
   const [, host, port] = ADDRESS.exec(entry.toLowerCase()) ?? []
-  if (host === undefined)
+  if (host === undefined) {
     throw new ConfigError(`${ADDRESSES_CONFIG} has "${entry}". Write HOST, HOST:PORT, *.DOMAIN or *`)
+  }
   return { host: host.replace(/^\[|\]$/g, ''), port: port === undefined ? null : Number(port) }
 }
 

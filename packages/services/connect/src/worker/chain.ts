@@ -71,8 +71,9 @@ function instantiate<T>(types: readonly Type<T>[], props: Props, prefix: string,
 
 function typeOf<T>(types: readonly Type<T>[], props: Props, prefix: string): Type<T> {
   const name = props[`${prefix}type`]
-  if (name === undefined)
+  if (name === undefined) {
     throw new ConfigError(`Missing required configuration "${prefix}type" which has no default value.`)
+  }
   const type = findPlugin(types, name)
   if (type !== undefined) return type
   throw new ConfigError(`Invalid value ${name} for configuration ${prefix}type: Class ${name} could not be found.`)

@@ -80,8 +80,9 @@ export function readConfig(key: string, text: string | null): ConfigRecord | nul
     const [, name, task] = /^task-(.*)-(\d+)$/s.exec(key) ?? []
     return name === undefined ? null : { type: 'task', connector: name, task: Number(task), config: props(value) }
   }
-  if (key.startsWith('commit-'))
+  if (key.startsWith('commit-')) {
     return { type: 'commit', connector: connector('commit-'), tasks: Number(value['tasks']) }
+  }
   if (key.startsWith('restart-connector-')) {
     const includeTasks = value['include-tasks'] === true
     const onlyFailed = value['only-failed'] === true

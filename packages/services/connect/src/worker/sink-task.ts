@@ -79,9 +79,11 @@ class WorkerSinkTask {
     this.#transform = createChain(task.props, host.logger)
     this.#converters = createConverters({ ...defaults, ...task.props }, worker, workerProps)
     sendRuleDeadLetters(this.#converters, clients)
-    for (const converter of [this.#converters.key, this.#converters.value])
-      if ('sampleTopic' in converter)
+    for (const converter of [this.#converters.key, this.#converters.value]) {
+      if ('sampleTopic' in converter) {
         converter.sampleTopic = (topic) => sampleTopic(clients.kafka('consumer').engine, topic)
+      }
+    }
     this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetterQueue.of(clients, this.#config, task.task, {
       ...this.#converters.classes,
@@ -285,8 +287,9 @@ class WorkerSinkTask {
         parts.push(runStage('HEADER_CONVERTER', () => header.fromBytes(topic, one)))
       }
     }
-    if (!parts.some((part) => part instanceof Promise))
+    if (!parts.some((part) => part instanceof Promise)) {
       return this.#applyTransforms(original, log, parts as Data[], names)
+    }
     return Promise.all(parts.map(async (part) => await part)).then((all) =>
       this.#applyTransforms(original, log, all, names),
     )
@@ -356,8 +359,9 @@ class WorkerSinkTask {
   async #commitBeforeRevoke(partitions: readonly TopicPartition[]): Promise<void> {
     try {
       if (this.#sink?.onLogChanged !== undefined) {
-        for (const deleted of await this.#positions.findDeleted(partitions, this.#kafka))
+        for (const deleted of await this.#positions.findDeleted(partitions, this.#kafka)) {
           await this.#mutex.runExclusive(() => this.#finishLog(deleted))
+        }
       }
       await this.#commit()
     } catch (error) {

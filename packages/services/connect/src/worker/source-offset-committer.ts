@@ -61,7 +61,9 @@ export class SourceOffsetCommitter {
 
   /** Reports offsets that were committed in the same transaction as their records. */
   stored(offsets: readonly SourceOffset[]): void {
-    for (const { partition, offset } of offsets) for (const listener of this.listeners) listener(partition, offset!)
+    for (const { partition, offset } of offsets) {
+      for (const listener of this.listeners) listener(partition, offset!)
+    }
   }
 
   /** Throws the error of a record that could not be stored. */

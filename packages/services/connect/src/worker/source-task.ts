@@ -149,7 +149,9 @@ class WorkerSourceTask {
       const one = await this.#convertWithRetries(recordOf(record), record.source)
       if (one !== null) batches.push(one)
     }
-    for (const { topic } of batches) if (!this.#preparedTopics.has(topic)) await this.#prepareTopic(topic)
+    for (const { topic } of batches) {
+      if (!this.#preparedTopics.has(topic)) await this.#prepareTopic(topic)
+    }
     // Only the last offset of each source partition matters.
     const latest = records.filter(({ source }, at) => source !== records[at + 1]?.source)
     const offsets = latest.map(({ source, offset }) => ({ partition: source, offset }))
@@ -247,8 +249,9 @@ class WorkerSourceTask {
       if (!(error instanceof KafkaError) || !TOPIC_MAY_EXIST_ERRORS.has(error.code)) throw error
       const hasSettings = Object.keys(this.#task.props).some((name) => name.startsWith('topic.creation.default.'))
       // Otherwise the broker could create it with other settings.
-      if (hasSettings && error.code !== 'TOPIC_ALREADY_EXISTS')
+      if (hasSettings && error.code !== 'TOPIC_ALREADY_EXISTS') {
         await topics.describe(topic).catch(() => Promise.reject(error))
+      }
     }
   }
 

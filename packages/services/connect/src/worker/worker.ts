@@ -135,8 +135,9 @@ export class Worker {
     const config = readConfig(workerConfig, props)
     const logger = kafka.engine.world.logger.child('connect')
     const cluster = { kafka, worker: config, workerProps: props }
-    for (const warning of checkWorkerConfig(cluster))
+    for (const warning of checkWorkerConfig(cluster)) {
       logger.log('warn', 'a setting of the worker has no effect', { warning })
+    }
     const allowlist = new Allowlist(
       config,
       options.hasAuthentication ?? false,
@@ -161,9 +162,13 @@ export class Worker {
       const known = JSON.stringify(this.#units())
       if (known !== this.#lastUnits) this.#group.changed()
       this.#lastUnits = known
-    } else if (request.type === 'log-level') this.loggers.set(request.logger, request.level)
-    else if (request.type === 'restart-task') void this.restart(request.connector, request.task)
-    else void this.restart(request.connector, request.includeTasks ? 'all' : null, request.onlyFailed)
+    } else if (request.type === 'log-level') {
+      this.loggers.set(request.logger, request.level)
+    } else if (request.type === 'restart-task') {
+      void this.restart(request.connector, request.task)
+    } else {
+      void this.restart(request.connector, request.includeTasks ? 'all' : null, request.onlyFailed)
+    }
   }
 
   /** null if the worker is a member of its group, and so can run connectors. Otherwise the reason why it cannot. */
@@ -208,8 +213,9 @@ export class Worker {
   async #reconcile(): Promise<boolean> {
     if (this.#closed) return false
     try {
-      for (const connector of this.configs.connectors)
+      for (const connector of this.configs.connectors) {
         if (this.owns(connector.name, null)) await this.#configureTasks(connector)
+      }
       for (const name of this.#configuredVersions.keys()) {
         if (this.configs.get(name) === undefined || !this.owns(name, null)) this.#configuredVersions.delete(name)
       }
@@ -318,8 +324,9 @@ export class Worker {
     return (reason) => {
       if (reason === lastReason || signal.aborted) return
       lastReason = reason
-      if (reason !== null)
+      if (reason !== null) {
         host.logger.log('warn', 'a connector retries', { connector: name, reason: hidePasswords(reason) })
+      }
       void this.#reportStatus(
         name,
         task,

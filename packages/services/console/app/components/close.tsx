@@ -6,8 +6,9 @@ import { navigate, withQuery } from '../state/route.ts'
 export function Close({ parameter }: { readonly parameter: string }): VNode {
   useLayoutEffect(() => {
     const onKey = ({ key, target }: KeyboardEvent): void => {
-      if (key === 'Escape' && (target as Element).closest('dialog, input') === null)
+      if (key === 'Escape' && (target as Element).closest('dialog, input') === null) {
         navigate(withQuery({ [parameter]: '' }))
+      }
     }
     document.addEventListener('keydown', onKey)
     return () => document.removeEventListener('keydown', onKey)

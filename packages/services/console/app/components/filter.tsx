@@ -23,7 +23,9 @@ export function pageFilter(): (...texts: readonly string[]) => boolean {
   // Words contain no spaces, so a match cannot span two texts.
   return (...texts) => {
     const lower = (texts.length === 1 ? texts[0]! : texts.join(' ')).toLowerCase()
-    for (const word of words) if (!lower.includes(word)) return false
+    for (const word of words) {
+      if (!lower.includes(word)) return false
+    }
     return true
   }
 }

@@ -74,12 +74,13 @@ export function Table<T>(props: TableProps<T>): VNode {
 function Head<T>({ column: { id, head, kind = '', chars, sortKey } }: { readonly column: Column<T> }): VNode {
   const classes = kind.replace('dist', 'axis').replace(/soft|data/g, '')
   const style = { '--chars': chars }
-  if (sortKey === undefined)
+  if (sortKey === undefined) {
     return (
       <th class={classes} style={style}>
         {head}
       </th>
     )
+  }
   const currentSort = query('sort')
   const direction = currentSort === id ? { 'aria-sort': 'ascending' as const } : { 'aria-sort': 'descending' as const }
   return (

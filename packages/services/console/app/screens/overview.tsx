@@ -68,8 +68,9 @@ function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode 
   }
   // As in `ottla cluster health`, an under-replicated partition counts although clients can still use it.
   const isHealthy = !problems.some(({ isBad, kind }) => isBad || kind === 'replicas')
-  if (topics === 0 && isHealthy)
+  if (topics === 0 && isHealthy) {
     return <h1 class="sentence">{plural(brokers, 'broker')} ready for your first topic.</h1>
+  }
   const verdict = unchecked.length === 0 ? 'Healthy.' : 'Partly checked.'
   const isInSync = !problems.some(({ kind }) => ['replicas', 'offline', 'broker', 'damage', 'data-loss'].includes(kind))
   return (

@@ -110,8 +110,9 @@ function Hint({ path }: { readonly path: string }): VNode | null {
     const down = data.problems.filter(({ kind }) => kind === 'broker').length
     return down > 0 ? <span class="bad-text">{down} down</span> : <span class="dim">{count(data.brokers)}</span>
   }
-  if (path === '/alerts' && data.problems.length > 0)
+  if (path === '/alerts' && data.problems.length > 0) {
     return <span class="warn-text">{count(data.problems.length)}</span>
+  }
   if (path !== '/groups') return null
   const behind = data.problems.filter(({ kind }) => kind === 'behind').length
   return behind > 0 ? (

@@ -38,8 +38,9 @@ export const catalogRoutes: readonly Route[] = [
     run: async ({ kafka, path, body, logger }): Promise<TopicEntry> => {
       const topic = path['topic']!
       const entry = entryOf(body)
-      if ((await topicRights(kafka.engine, topic)).isMissing)
+      if ((await topicRights(kafka.engine, topic)).isMissing) {
         throw new ApiError(404, 'NOT_FOUND', `There is no topic ${topic}.`)
+      }
       await writeCatalog(kafka, topic, entry)
       logger.log('info', 'console: catalog entry changed', { topic })
       return { topic, ...entry }

@@ -19,8 +19,9 @@ it('includes edges for connectors, topologies, retry topics and dead letters', a
   ]
   await using server = await startKafka({ topics })
   await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
-  for (const group of ['connect-file', 'app'])
+  for (const group of ['connect-file', 'app']) {
     await kafka.admin().groups.commit(group, { topic: 'orders', partition: 0, offset: 0 })
+  }
   await kafka.admin().groups.commit('pay', { topic: 'old', partition: 0, offset: 0 })
   const step = {
     name: 'out',

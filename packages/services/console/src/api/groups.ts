@@ -92,8 +92,9 @@ export const groupRoutes: readonly Route[] = [
       const { groups } = kafka.admin()
       const group = decodeGroupSegment(path['group']!)
       const topics = fields.topics
-      if (fields.group === null)
+      if (fields.group === null) {
         return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(toPlannedPosition) }
+      }
       const other = fields.group
       const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, topics, { shift: 0 })))
       // A partition stays as it is if the other group has no committed offset in it.

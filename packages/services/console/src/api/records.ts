@@ -124,8 +124,9 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
     : isUntruncated
       ? MAX_LIMIT
       : DEFAULT_LIMIT
-  if (limit < 1 || limit > MAX_LIMIT)
+  if (limit < 1 || limit > MAX_LIMIT) {
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
+  }
   const isBackwards = start === 'newest'
   const isCommitted = wantsCommitted(call)
   const masking = isInternalUse ? { isUnmasked: true } : await maskingOf(call)
@@ -171,8 +172,9 @@ async function* releasingSent(
 
 function wantsCommitted({ query }: Call): boolean {
   const isolation = query.get('isolation') ?? 'uncommitted'
-  if (isolation !== 'committed' && isolation !== 'uncommitted')
+  if (isolation !== 'committed' && isolation !== 'uncommitted') {
     throw new ApiError(400, 'INVALID_REQUEST', '`isolation` must be committed or uncommitted')
+  }
   return isolation === 'committed'
 }
 

@@ -74,8 +74,9 @@ async function clientOf({ sql, authorizer, watcher }: Call): Promise<SqlClient> 
 }
 
 function rethrowAsApiError(error: unknown): never {
-  if (error instanceof SqlServerError && error.code === 0)
+  if (error instanceof SqlServerError && error.code === 0) {
     throw new ApiError(502, 'NO_SQL_SERVER', `${error.message}. Start one with \`ottla sql server\``)
+  }
   throw error instanceof SqlServerError ? new StatementError(error.message, null) : error
 }
 
@@ -132,8 +133,9 @@ async function checkSyntax({ body, cpu }: Call): Promise<SqlCheck> {
 
 async function describeColumns(call: Call): Promise<SqlFields> {
   const source = call.query.get('source') ?? ''
-  if (!SOURCE_NAME.test(source))
+  if (!SOURCE_NAME.test(source)) {
     throw new ApiError(400, 'INVALID_REQUEST', '`source` must be the name of a stream, table or topic')
+  }
   const client = await clientOf(call)
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const [entity] = await client.execute(`describe ${source}`, { signal })
@@ -149,11 +151,13 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
   const { offsetInScript, parseStatements } = await import('../sql/script.ts')
   const statements = await call.cpu.run(() => parseStatements(script))
   if (statements.length === 0) throw new ApiError(400, 'INVALID_REQUEST', 'Write a statement, such as: show topics')
-  if (statements.slice(0, -1).some(({ type }) => type === 'select'))
+  if (statements.slice(0, -1).some(({ type }) => type === 'select')) {
     throw new ApiError(400, 'INVALID_REQUEST', 'The page shows one result, so only the last statement can be a select')
+  }
   const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
-  if (deleted.length > 0 && !mayDelete)
+  if (deleted.length > 0 && !mayDelete) {
     throw new ApiError(409, 'DELETES_TOPIC', `This deletes the topic of ${deleted.join(' and ')} with all its records.`)
+  }
   const properties: Record<string, string> = unmask ? { 'ottla.unmask': 'true' } : {}
   const writes = statements.some(({ type }) => type === 'create' || type.startsWith('insert'))
   for (const [index, statement] of statements.entries()) {
@@ -193,11 +197,12 @@ async function* select(
       const hasExpired = clock.now() >= tokenExpiryMs(token) || (isCaughtUp && error.code === UNAUTHORIZED)
       if (!hasExpired) throw error
       // A query that needs more than one token to catch up would restart forever.
-      if (!isCaughtUp)
+      if (!isCaughtUp) {
         throw new StatementError(
           'Your access token expired before the query had read the existing records. Run it again, or use a persistent query',
           null,
         )
+      }
     }
     yield { note: 'The query was restarted because its access token expired.' }
   }
@@ -223,10 +228,11 @@ async function* execute(
 }
 
 function progressOfEntity(entity: Entity | undefined): SqlProgress {
-  if (entity?.['@type'] === 'currentStatus')
+  if (entity?.['@type'] === 'currentStatus') {
     return {
       note: [entity.commandStatus.message, ...entity.warnings.map(({ message }) => `Warning: ${message}`)].join('\n'),
     }
+  }
   if (entity?.['@type'] === 'warning_entity') return { note: entity.message }
   if (entity?.rows === undefined) return { note: 'Done' }
   const result = {

@@ -33,8 +33,11 @@ async function listTransactions({ kafka, watcher, clock, signal }: Call): Promis
   const snapshot = await watcher.latest()
   const failures = Array.from(snapshot.unresponsiveBrokers.keys(), (broker) => ({ broker, reason: 'not responding' }))
   // Other brokers normally take over from a fenced coordinator, but not without an in-sync replica of its log.
-  if (!hasAllCoordinators(snapshot))
-    for (const { id, isFenced } of snapshot.cluster.brokers) if (isFenced) failures.push({ broker: id, reason: 'down' })
+  if (!hasAllCoordinators(snapshot)) {
+    for (const { id, isFenced } of snapshot.cluster.brokers) {
+      if (isFenced) failures.push({ broker: id, reason: 'down' })
+    }
+  }
   // While a coordinator moves, two brokers can report the same id.
   const rows = new Map<string, TransactionRow>()
   await Promise.all(

@@ -81,8 +81,9 @@ async function topicForSchema(call: Call): Promise<string> {
 async function write(call: Call): Promise<WrittenRecords> {
   const { producer, clock, logger, signal } = call
   const body = validateInput(WriteBody, call.body)
-  if ([body.key, body.value].some((text) => text?.includes(`"${MASKED}"`) === true || text === MASKED))
+  if ([body.key, body.value].some((text) => text?.includes(`"${MASKED}"`) === true || text === MASKED)) {
     throw invalid(`The record has ${MASKED} in place of a value. Unmask the original before you copy it`)
+  }
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await existingTopic(call)
   const begin = clock.monotonic()
@@ -119,8 +120,9 @@ function valuesOf(body: Body, size: number): ValueRequest[] {
   // Each line gets its own copy of the key and the headers.
   const sizeOfCopy = size + (values.length - 1) * (size - JSON.stringify(text).length)
   const parts = countHeadersAndPlaceholders(body, values.length)
-  if (parts > MAX_HEADERS_AND_PLACEHOLDERS)
+  if (parts > MAX_HEADERS_AND_PLACEHOLDERS) {
     throw invalid(`One write can have at most ${MAX_HEADERS_AND_PLACEHOLDERS} headers and placeholders`)
+  }
   const maxCopies = Math.floor(
     Math.min(MAX_BYTES / sizeOfCopy, MAX_RECORDS / values.length, MAX_HEADERS_AND_PLACEHOLDERS / parts),
   )

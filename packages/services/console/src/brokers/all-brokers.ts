@@ -68,7 +68,9 @@ export class AllBrokers {
   ): Promise<AllResponses<T>> {
     const { brokers } = cluster
     await this.#refreshAddresses(brokers, ADDRESS_TTL_MS)
-    for (const { id, isFenced } of brokers) if (isFenced) this.#firstRequestMs.delete(id)
+    for (const { id, isFenced } of brokers) {
+      if (isFenced) this.#firstRequestMs.delete(id)
+    }
     const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
     const responses = await Promise.all(
       others.map(async ({ id }) => await this.#queryBroker(id, path, cluster, signal)),
@@ -180,8 +182,9 @@ export class AllBrokers {
       if (isLoopbackOnly && host !== own?.host) continue
       const target = name === '0.0.0.0' || name === '[::]' ? host : name || '127.0.0.1'
       const { authorization, allowPlaintextPasswords = false } = this.self
-      if (authorization === null || allowPlaintextPasswords || LOOPBACK.test(target))
+      if (authorization === null || allowPlaintextPasswords || LOOPBACK.test(target)) {
         found.set(id, `${target}:${port!}`)
+      }
     }
     this.#addresses = found
   }

@@ -105,7 +105,9 @@ export class Reviews {
     }
     const ids: [number, number] = [await register(FIRST_FIELDS), await register(SECOND_FIELDS)]
     const { failed } = await partial(admin.topics.create({ name: TOPIC, partitions: 1 }))
-    for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    for (const error of failed.values()) {
+      if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    }
     return ids
   }
 }

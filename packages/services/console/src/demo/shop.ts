@@ -73,7 +73,9 @@ export class Shop {
     const unavailableReason = await shareGroupsUnavailableReason(admin)
     const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: PARTITIONS }))
     const { failed } = await partial(admin.topics.create([...names, { name: DEAD_LETTER_TOPIC, partitions: 1 }]))
-    for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    for (const error of failed.values()) {
+      if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    }
     shop.#sell()
     shop.#bill()
     shop.#ship()

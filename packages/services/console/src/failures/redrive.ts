@@ -52,7 +52,8 @@ export async function* redrive(call: Call, topic: string, choice: RedriveRequest
   }
   const { redriven, skipped } = await work
   const deleted = choice.delete && only === null && skipped.length === 0
-  if (deleted)
+  if (deleted) {
     await kafka.admin().topics.deleteRecords(present.map(({ partition, to }) => ({ topic, partition, offset: to })))
+  }
   yield { redriven, skipped, deleted, isDone: true }
 }

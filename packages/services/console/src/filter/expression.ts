@@ -60,29 +60,37 @@ export function compileFilterExpression(text: string, isCondition: boolean): Com
 
 function subexpressions(tree: Expression): Expression[] {
   const all = [tree]
-  for (const part of all) if (part.type === 'call') for (const arg of part.args) all.push(arg)
+  for (const part of all) {
+    if (part.type === 'call') {
+      for (const arg of part.args) all.push(arg)
+    }
+  }
   return all
 }
 
 /** Reports mistakes that would otherwise silently match nothing. */
 function check(part: Expression): void {
   if (part.type !== 'call') return
-  if (FORBIDDEN_FUNCTIONS.includes(part.name))
+  if (FORBIDDEN_FUNCTIONS.includes(part.name)) {
     throw new SqlError(`filters do not support ${part.name}. Use \`ottla sql\` instead`)
+  }
   if (!COMPARISONS.includes(part.name)) return
   const quoted = part.args.find((arg) => arg.type === 'column' && arg.text.startsWith('"'))?.text.slice(1, -1)
-  if (quoted !== undefined)
+  if (quoted !== undefined) {
     throw new SqlError(`write a string in single quotes, '${quoted}', and a field in backquotes`)
+  }
   const fixed = part.args.flatMap((arg) => (arg.type === 'value' ? [arg.value] : []))
   const has = (name: RegExp): boolean => part.args.some((arg) => name.test(arg.text))
   if (
     has(/^_key$|^_headers[.[][^ ]*$/i) &&
     fixed.some((value) => typeof value === 'number' || typeof value === 'bigint')
-  )
+  ) {
     throw new SqlError("keys and headers are strings, so write for example _key = '42'")
+  }
   const wrong = fixed.find((value) => typeof value === 'string' && !/^\d{4}-\d\d/.test(value))
-  if (has(/^_time$/i) && !part.name.endsWith('like') && typeof wrong === 'string')
+  if (has(/^_time$/i) && !part.name.endsWith('like') && typeof wrong === 'string') {
     throw new SqlError(`'${wrong}' is not a timestamp. Use the format '2026-02-14 12:00'`)
+  }
 }
 
 function needlesOf(tree: Expression): string[] {

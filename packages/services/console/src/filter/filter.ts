@@ -16,8 +16,9 @@ export function compileFilter(filter: string): Filter {
 }
 
 function compileCondition(condition: string): Filter {
-  if (/==|&&/.test(withoutStrings(condition)))
+  if (/==|&&/.test(withoutStrings(condition))) {
     throw new FilterError("A filter is an SQL condition. For example: status = 'failed' and total > 1000")
+  }
   const { read, needles, isExact } = compileFilterExpression(condition, true)
   const fields = new Fields(isExact)
   const bytes = needles.map((needle) => Buffer.from(needle))

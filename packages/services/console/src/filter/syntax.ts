@@ -17,8 +17,9 @@ export function splitFilter(filter: string): { readonly text: string; readonly c
   const [, quoted, condition = ''] = SEARCH.exec(requested) ?? []
   if (quoted !== undefined) return { text: unquote(quoted), condition }
   const bare = withoutStrings(requested)
-  if (bare === '""' && requested.startsWith("'"))
+  if (bare === '""' && requested.startsWith("'")) {
     return { text: requested.slice(1, -1).replaceAll("''", "'"), condition }
+  }
   return OPERATORS.test(bare) ? { text: '', condition: requested } : { text: requested, condition }
 }
 

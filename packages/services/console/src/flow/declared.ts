@@ -35,7 +35,9 @@ export class DeclaredTopics {
   /** `unread` lists the topics that could not be read. */
   async of({ snapshot, isDeadLetter, newest }: Sources): Promise<{ uses: TopicUse[]; unread: string[] }> {
     const ids = new Set(Array.from(snapshot.topics.values(), ({ info }) => info.id))
-    for (const id of this.#cache.keys()) if (!ids.has(id)) this.#cache.delete(id)
+    for (const id of this.#cache.keys()) {
+      if (!ids.has(id)) this.#cache.delete(id)
+    }
     const reporters = new Map(Array.from(snapshot.groups.keys(), (group) => [reportTopic(group), group]))
     const unread: string[] = []
     for (const [name, topic] of snapshot.topics) {

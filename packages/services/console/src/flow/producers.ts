@@ -45,8 +45,11 @@ export function inferProducers(
       own.some((group) => known.get(group)!.has(topic)) || (CONNECT_CLIENT_ID.test(id) && ofConnectors.has(topic))
     const writes = [...new Set(instances.flatMap((one) => one.writes))].filter((topic) => !isKnown(topic))
     const isGroup = own.length === 1 && (own[0] === id || STREAM_THREAD_CLIENT_ID.test(id))
-    if (isGroup) for (const topic of writes) byGroup.get(own[0]!)!.add(topic)
-    else producers.push({ id, kind: 'client', writes })
+    if (isGroup) {
+      for (const topic of writes) byGroup.get(own[0]!)!.add(topic)
+    } else {
+      producers.push({ id, kind: 'client', writes })
+    }
   }
   return { byGroup, producers }
 }

@@ -17,22 +17,28 @@ export class TaggedTopics {
     const registry = new RegistryClient(registryConnection(address, REGISTRY_TIMEOUT_MS))
     const versions = await registry.call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
     const subjects = new Set(versions.map(({ subject }) => subject))
-    for (const subject of this.#parsed.keys()) if (!subjects.has(subject)) this.#parsed.delete(subject)
+    for (const subject of this.#parsed.keys()) {
+      if (!subjects.has(subject)) this.#parsed.delete(subject)
+    }
     const [fields, unread]: [TopicField[], string[]] = [[], []]
     for (const { subject, version, id } of versions) {
       const [, topic = '', part] = /^(.+)-(key|value)$/.exec(subject) ?? []
       if (!topics.has(topic)) continue
       try {
-        if (this.#parsed.get(subject)?.id !== id && !signal.aborted)
+        if (this.#parsed.get(subject)?.id !== id && !signal.aborted) {
           this.#parsed.set(subject, { id, fields: classifiedFields(await registry.byVersion(subject, version)) })
+        }
       } catch (error) {
         if (!(error instanceof SchemaError) || error.retriable) throw error
       }
       const found = this.#parsed.get(subject)
-      if (found?.id !== id) unread.push(subject)
-      else
-        for (const one of found.fields)
+      if (found?.id !== id) {
+        unread.push(subject)
+      } else {
+        for (const one of found.fields) {
           fields.push({ ...one, topic, field: one.field + (part === 'key' ? ' in the key' : '') })
+        }
+      }
     }
     return { fields, unread }
   }

@@ -8,8 +8,9 @@ it('confirms the consumers of a tagged topic, and marks downstream nodes as poss
   await using server = await startKafka({ registry: true, topics: ['people', 'adults', 'other'] })
   await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
   const reads = { 'sql-adults-0123abcd': ['people', 'adults'], mail: ['adults'], unrelated: ['other'] }
-  for (const [group, topics] of Object.entries(reads))
+  for (const [group, topics] of Object.entries(reads)) {
     for (const topic of topics) await kafka.admin().groups.commit(group, { topic, partition: 0, offset: 0 })
+  }
   const fields = [
     { name: 'email', type: ['null', 'string'], 'confluent:tags': ['PII', 'SECRET'] },
     { name: 'name', type: 'string' },
@@ -21,8 +22,9 @@ it('confirms the consumers of a tagged topic, and marks downstream nodes as poss
       domainRules: [{ name: 'hide', kind: 'TRANSFORM', mode: 'WRITEREAD', type: 'ENCRYPT', tags: ['SECRET'] }],
     },
   }
-  for (const topic of ['people', 'no-topic'])
+  for (const topic of ['people', 'no-topic']) {
     await new RegistryClient(server.registryUrl).call('POST', `/subjects/${topic}-value/versions`, body)
+  }
   const url = await serveConsole(server.bootstrapServers, server.registryUrl)
   const tagged = [
     { field: 'P.email', isEncrypted: true },

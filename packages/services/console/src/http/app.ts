@@ -111,8 +111,9 @@ async function streamOf(lines: AsyncIterator<object | string>): Promise<Response
 
 function failureOf(error: unknown): [number, ApiFailure] {
   const message = error instanceof Error ? error.message : String(error)
-  if (error instanceof StatementError && error.offset !== null)
+  if (error instanceof StatementError && error.offset !== null) {
     return [error.status, { error: { code: error.code, message, offset: error.offset } }]
+  }
   if (error instanceof HttpError) return [error.status, { error: { code: error.code, message } }]
   if (!(error instanceof KafkaError)) return [502, { error: { code: 'UNAVAILABLE', message } }]
   // A non-retriable error is attributed to the request.

@@ -63,7 +63,9 @@ it('merges repeated denials, and keeps one sender from evicting the entries of a
   add('User:alice', 1, 'change', 'orders')
   add('User:alice', 2, 'change', 'orders', { validateOnly: true })
   for (const time of [3, 4]) add('User:alice', time, 'refused', 'pay')
-  for (let n = 0; n < 2000; n++) for (const event of ['change', 'refused'] as const) add('User:eve', 5, event, `${n}`)
+  for (let n = 0; n < 2000; n++) {
+    for (const event of ['change', 'refused'] as const) add('User:eve', 5, event, `${n}`)
+  }
   expect(audit.entries().length).toBeLessThan(2500)
   expect(audit.entries().filter(({ principal }) => principal === 'User:alice')).toMatchObject([
     { result: 'done', names: ['orders'] },

@@ -86,8 +86,9 @@ export class Leaders {
     const check = async (): Promise<void> => {
       const id = await this.#idOf(topic)
       first ??= id
-      if (id !== null && id !== first)
+      if (id !== null && id !== first) {
         throw new ApiError(409, 'TOPIC_REPLACED', `the topic "${topic}" has been deleted and recreated`)
+      }
     }
     try {
       for await (const one of found) {
@@ -105,8 +106,9 @@ export class Leaders {
   async #checkPartition(topic: string, partition: number): Promise<void> {
     await this.#refresh(topic)
     const last = (this.#kafka.engine.metadata.topic(topic)?.partitions.length ?? Infinity) - 1
-    if (partition > last)
+    if (partition > last) {
       throw new ApiError(404, 'NOT_FOUND', `there is no partition ${partition}. The last one of "${topic}" is ${last}`)
+    }
   }
 
   /** null if the topic is unknown. */
@@ -130,8 +132,9 @@ export class Leaders {
     // Leadership may have moved. If the refresh fails, the cached leaders are used.
     await this.#refresh(topic)
     // Otherwise the client would wait a minute for the topic, blocking other searches.
-    if (engine.metadata.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    if (engine.metadata.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `the topic "${topic}" has been deleted`)
+    }
     const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): SkippedPartition[] => {
       if (id === undefined || (id >= 0 && !silent.has(id))) return []
       return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} is not responding` }]

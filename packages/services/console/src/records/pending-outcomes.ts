@@ -21,8 +21,9 @@ export class PendingOutcomes {
 
   add(partition: number, records: readonly RecordRow[]): void {
     const open = records.filter(({ transaction }) => transaction === 'open').map(({ offset }) => Number(offset))
-    if (open.length > 0)
+    if (open.length > 0) {
       this.#offsets.set(partition, [...(this.#offsets.get(partition) ?? []), ...open].slice(-MAX_PENDING))
+    }
   }
 
   /** Returns each outcome once. Sends no request while nothing is pending. */

@@ -89,7 +89,8 @@ function parseCursor(after: string): (partition: number) => number | null {
 }
 
 export function parseNumber(text: string, expected: string): number {
-  if (!/^\d{1,16}$/.test(text))
+  if (!/^\d{1,16}$/.test(text)) {
     throw new ApiError(400, 'INVALID_REQUEST', `${text === '' ? 'nothing' : text} is not ${expected}`)
+  }
   return Number(text)
 }

@@ -25,8 +25,9 @@ export async function newestSchema(registry: ServiceAddress | null, topic: strin
 /** Generates a sample for the topic's latest schema. Throws ApiError if that is impossible. */
 export async function generateSample({ registry, thread, clock }: Call, topic: string): Promise<SampleValue> {
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
-  if (schemaId === null)
+  if (schemaId === null) {
     throw new ApiError(404, 'NO_SCHEMA', `Generating sample values requires a schema, but ${missing!}`)
+  }
   const { text, problem } = await thread.encode({ topic, schemaId, texts: [null], isExample: true, now: clock.now() })
   if (problem !== null) throw sampleError(schemaId, problem)
   return { schemaId, text }

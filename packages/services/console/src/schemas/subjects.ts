@@ -195,8 +195,9 @@ export class Subjects {
 
 export function asApiError(error: unknown): unknown {
   if (!(error instanceof SchemaError)) return error
-  if (error.retriable)
+  if (error.retriable) {
     return new ApiError(502, error.status === null ? 'REGISTRY_UNREACHABLE' : 'UNAVAILABLE', error.message)
+  }
   if (error.status === NOT_FOUND) return new ApiError(404, 'NOT_FOUND', error.reason)
   if (error.status !== 401) return new ApiError(400, 'REGISTRY_REFUSES', error.reason)
   return new ApiError(

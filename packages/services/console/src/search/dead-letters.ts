@@ -31,9 +31,11 @@ export class DeadLetters {
       bytes += OBJECT_BYTES + name.length + (part?.length ?? 0)
       return part === null ? null : new Uint8Array(part)
     }
-    if (problem !== null) this.found.push({ ...bare, reason: problem, problem })
-    else if (!this.#job.isCopying) this.found.push(bare)
-    else {
+    if (problem !== null) {
+      this.found.push({ ...bare, reason: problem, problem })
+    } else if (!this.#job.isCopying) {
+      this.found.push(bare)
+    } else {
       const headers = record.headers.map(({ key, value }) => ({ key, value: copyOf(value, key) }))
       this.found.push({ ...bare, key: copyOf(record.key), value: copyOf(record.value), headers })
     }

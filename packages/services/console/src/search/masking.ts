@@ -102,11 +102,12 @@ export class Masking {
     if (mask === null) return this.#maskEntirely(part, 'these records refer to too many schemas and topics')
     if (mask.problem !== null) return this.#maskEntirely(part, `its tags are not known: ${mask.problem}`)
     // The schema may have tags that the topic does not have.
-    if (typeof known === 'string' && isLikelySchema(named!))
+    if (typeof known === 'string' && isLikelySchema(named!)) {
       return {
         ...this.#maskEntirely(part, known),
         undecoded: this.#texts.read(bytes, header, part === 'key') as Undecoded,
       }
+    }
     if (!mask.isNeeded) return null
     const decoded = named && this.#texts.read(bytes, header, part === 'key', (value, by) => mask.apply(value, by))
     if (decoded !== null && !isUndecoded(decoded)) return { bytes: Buffer.from(decoded.text), decoded, undecoded: null }

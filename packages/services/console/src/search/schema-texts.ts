@@ -70,8 +70,9 @@ export class SchemaTexts {
     const options = { topic: '', part: 'value', skipsRules: true, mayBeBinary, read } as const
     const result = this.#decoder!.decodeWith(known, named, options) as DecodeResult<string>
     if (result.kind === 'plain') return null
-    if (result.kind === 'decoded')
+    if (result.kind === 'decoded') {
       return { schema: `${SCHEMA_TYPE_LABELS[result.writer.known.schemaType]} schema ${id}`, text: result.value }
+    }
     const { kind, error } = result
     if (error instanceof TooLargeError) return failed(TOO_LARGE, true)
     if (kind === 'malformed') return failed(`does not match it: ${error.message}`)
@@ -122,8 +123,9 @@ export class SchemaTexts {
   #lookup(named: SchemaPayload, mayBeBinary: boolean): KnownSchema | SchemaError | undefined {
     const cached = this.#decoder?.cached(named)
     const limit = mayBeBinary || cached !== undefined ? MAX_LOOKUPS / 2 : MAX_LOOKUPS
-    if (cached?.isFresh !== true && this.#queued.size < limit)
+    if (cached?.isFresh !== true && this.#queued.size < limit) {
       this.#queued.set(`${schemaKey(named.frame.schema)} ${mayBeLong(named)}`, { named, mayBeBinary })
+    }
     return cached?.result
   }
 

@@ -26,8 +26,9 @@ export class ThreadBudget {
     this.#running.delete(thread)
     if (this.#running.size >= this.#maxThreads) {
       const idle = [...this.#running].find(({ isIdle }) => isIdle)
-      if (idle === undefined)
+      if (idle === undefined) {
         throw new HttpError(503, 'Too many users are searching. Try again later', 'QUOTA_EXCEEDED')
+      }
       idle.stop('The search thread was idle')
     }
     this.#running.add(thread)

@@ -26,8 +26,9 @@ export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clo
     if (event.type === 'columns') {
       declared = event.columns
       state = { ...state, kind: event.ends ? 'whole' : 'newest', isTable: event.kind === 'table' }
-    } else if (event.type === 'caught up') state = { ...state, isCaughtUp: true }
-    else if (event.type === 'table') {
+    } else if (event.type === 'caught up') {
+      state = { ...state, isCaughtUp: true }
+    } else if (event.type === 'table') {
       rows = event.rows
       state = { ...state, kind: event.part === 'latest' ? 'windows' : 'table', total: event.total }
     } else {

@@ -14,8 +14,9 @@ it('shares the catalog with the commands, and shows only the entries of topics t
   expect((await readCatalog(kafka)).get('orders')).toEqual(ENTRY)
   expect(await catalog()).toEqual({ entries: [{ topic: 'orders', ...ENTRY }], problem: null })
   await writeCatalog(kafka, 'secret', ENTRY)
-  for (const value of ['{"tags":["a b"]}', 'null', '{'])
+  for (const value of ['{"tags":["a b"]}', 'null', '{']) {
     await kafka.producer().send('_ottla_catalog', { key: 'topic/orders', value })
+  }
   expect(await catalog()).toMatchObject({ entries: [{ topic: 'orders', ...ENTRY }, { topic: 'secret' }] })
   expect((await save('orders', { ...ENTRY, owner: 'a\nb' })).status).toBe(400)
   expect((await save('missing', ENTRY)).status).toBe(404)
@@ -23,8 +24,9 @@ it('shares the catalog with the commands, and shows only the entries of topics t
   await allowOnly('secret')
   await allowOnly('orders', 'describe')
   await expect.poll(catalog, { timeout: 50_000 }).toEqual({ entries: [{ topic: 'orders', ...ENTRY }], problem: null })
-  for (const topic of ['orders', 'secret'])
+  for (const topic of ['orders', 'secret']) {
     expect((await save(topic, ENTRY)).body).toMatchObject({ error: { code: 'TOPIC_AUTHORIZATION_FAILED' } })
+  }
   expect((await callApi(url, '_ottla_catalog/records')).status).toBe(403)
   await allowOnly('_ottla_catalog', 'describe')
   expect(await catalog()).toEqual({ entries: [], problem: expect.stringContaining('READ') as string })

@@ -100,6 +100,7 @@ it('names the missing permission, and hides the filters of a topic that the user
     await callApi(url, `${CONSOLE_TOPIC}/export`),
     await callApi(url, `${CONSOLE_TOPIC}/records/0/0`),
     await callApi(url, `${CONSOLE_TOPIC}/redrive`, 'POST', { toOriginal: 'orders' }),
-  ])
+  ]) {
     expect(response.status).toBe(403)
+  }
 })

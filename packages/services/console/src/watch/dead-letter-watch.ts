@@ -32,13 +32,19 @@ export class DeadLetterWatch {
     this.#isBusy = true
     const topics = [...snapshot.topics.values()]
     const ids = new Set(topics.map(({ info }) => info.id))
-    for (const known of [this.#sampled, this.#counts]) for (const id of known.keys()) if (!ids.has(id)) known.delete(id)
+    for (const known of [this.#sampled, this.#counts]) {
+      for (const id of known.keys()) {
+        if (!ids.has(id)) known.delete(id)
+      }
+    }
     const read = new Set([...snapshot.groups.values()].flatMap((group) => group.topics))
     const isUnknown = ({ info: { id, name, isInternal } }: TopicState): boolean =>
       !this.#sampled.has(id) && !isInternal && !read.has(name) && !isDeadLetterTopic(name) && !isRedriveHelper(name)
     const unknown = topics.filter((topic) => isUnknown(topic) && rangesOf(topic).length > 0)
     for (const topic of unknown.slice(0, SAMPLES_PER_POLL)) await this.#sample(kafka, topic)
-    for (const topic of topics) if (this.isDeadLetter(topic)) await this.#count(kafka, topic, snapshot)
+    for (const topic of topics) {
+      if (this.isDeadLetter(topic)) await this.#count(kafka, topic, snapshot)
+    }
     this.#isBusy = false
   }
 

@@ -19,11 +19,15 @@ export class EarlierWrites {
   async refresh(kafka: Kafka, snapshot: ClusterSnapshot): Promise<void> {
     if (this.#isBusy) return
     const ids = new Set(Array.from(snapshot.topics.values(), ({ info }) => info.id))
-    for (const id of this.#times.keys()) if (!ids.has(id)) this.#times.delete(id)
+    for (const id of this.#times.keys()) {
+      if (!ids.has(id)) this.#times.delete(id)
+    }
     const requested: { topic: string; partition: number }[] = []
     for (const [topic, { info, starts, ends }] of snapshot.topics) {
       if (this.#times.has(info.id) || ends.size < info.partitions.length) continue
-      for (const [partition, end] of ends) if (end > (starts.get(partition) ?? 0)) requested.push({ topic, partition })
+      for (const [partition, end] of ends) {
+        if (end > (starts.get(partition) ?? 0)) requested.push({ topic, partition })
+      }
       if (requested.length >= PARTITIONS_PER_POLL) break
     }
     if (requested.length === 0) return

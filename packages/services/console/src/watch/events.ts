@@ -18,13 +18,17 @@ function diffTopics(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEve
   for (const [name, { info }] of after.topics) {
     const old = before.topics.get(name)?.info
     if (info.isInternal) continue
-    if (old === undefined) add('topic', name, 'created')
-    else if (old.id !== info.id) add('topic', name, 'deleted and recreated')
-    else if (old.partitions.length < info.partitions.length) {
+    if (old === undefined) {
+      add('topic', name, 'created')
+    } else if (old.id !== info.id) {
+      add('topic', name, 'deleted and recreated')
+    } else if (old.partitions.length < info.partitions.length) {
       add('topic', name, `now has ${info.partitions.length} partitions`)
     }
   }
-  for (const name of before.topics.keys()) if (!after.topics.has(name)) add('topic', name, 'deleted')
+  for (const name of before.topics.keys()) {
+    if (!after.topics.has(name)) add('topic', name, 'deleted')
+  }
 }
 
 function diffGroups(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEvent): void {
@@ -34,7 +38,9 @@ function diffGroups(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEve
     const text = groupChange(before.groups.get(id), group)
     if (text !== null) add('group', id, text)
   }
-  for (const id of before.groups.keys()) if (!after.groups.has(id)) add('group', id, 'deleted')
+  for (const id of before.groups.keys()) {
+    if (!after.groups.has(id)) add('group', id, 'deleted')
+  }
 }
 
 function diffBrokers(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEvent): void {
@@ -42,8 +48,12 @@ function diffBrokers(before: ClusterSnapshot, after: ClusterSnapshot, add: AddEv
     new Set(snapshot.cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id))
   const then = running(before)
   const now = running(after)
-  for (const id of then) if (!now.has(id)) add('broker', String(id), 'stopped')
-  for (const id of now) if (!then.has(id)) add('broker', String(id), 'started')
+  for (const id of then) {
+    if (!now.has(id)) add('broker', String(id), 'stopped')
+  }
+  for (const id of now) {
+    if (!then.has(id)) add('broker', String(id), 'started')
+  }
   for (const id of now) {
     if (after.unresponsiveBrokers.has(id) === before.unresponsiveBrokers.has(id)) continue
     add('broker', String(id), after.unresponsiveBrokers.has(id) ? 'stopped responding' : 'is responding again')

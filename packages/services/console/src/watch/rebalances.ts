@@ -86,8 +86,9 @@ export class RebalanceLog {
     }
     history.running = isOver ? null : seen
     // Without a change, the coordinator has only listed the members or partitions in another order.
-    if (isOver && (running !== null || seen.joined.count + seen.left.count + seen.moved! > 0))
+    if (isOver && (running !== null || seen.joined.count + seen.left.count + seen.moved! > 0)) {
       this.#recordCompleted(history, seen)
+    }
   }
 
   #recordCompleted(history: GroupHistory, rebalance: Rebalance): void {

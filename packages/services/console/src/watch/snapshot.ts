@@ -100,7 +100,9 @@ export async function takeSnapshot(
   const begin = clock.monotonic()
   const cluster = await admin.cluster.describe(POLL_OPTIONS)
   const latencyMs = clock.monotonic() - begin
-  for (const { id, isFenced } of cluster.brokers) if (isFenced) probe.forget(id)
+  for (const { id, isFenced } of cluster.brokers) {
+    if (isFenced) probe.forget(id)
+  }
   const running = unfencedBrokers(cluster)
   for (;;) {
     const unresponsiveBrokers = await probe.findUnresponsive(
@@ -108,8 +110,9 @@ export async function takeSnapshot(
       running.every((id) => probe.isSilent(id)),
     )
     const brokers = running.filter((id) => !unresponsiveBrokers.has(id))
-    if (brokers.length === 0)
+    if (brokers.length === 0) {
       throw unresponsiveBrokers.get(running[0]!)?.error ?? new Error('the controller has fenced all brokers')
+    }
     const started = clock.monotonic()
     const content = await probe.whileResponsive(
       brokers,
@@ -172,8 +175,9 @@ async function fetchState(
     isFresh ? before.storage : fetchStorageInfo(admin, clock, infos, brokers),
   ])
   const groups = groupsResponse?.groups ?? new Map<string, GroupState>()
-  if (before !== null)
+  if (before !== null) {
     carryOverGroups(groups, before, (broker) => groupsResponse === null || unresponsiveBrokers.has(broker))
+  }
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
   const hasConnect = topics.has(CONNECT_CONFIG_TOPIC) || (groupsResponse ?? before)?.hasConnect === true
   const hasAllGroups = before?.hasAllGroups === true || (unresponsiveBrokers.size === 0 && groupsResponse !== null)
@@ -188,9 +192,11 @@ function carryOverGroups(
 ): void {
   for (const [id, group] of before.groups) {
     const found = groups.get(id)
-    if (found?.lag === null) groups.set(id, { ...found, topics: group.topics })
-    else if (found === undefined && isUnresponsive(group.coordinator))
+    if (found?.lag === null) {
+      groups.set(id, { ...found, topics: group.topics })
+    } else if (found === undefined && isUnresponsive(group.coordinator)) {
       groups.set(id, { ...group, isDescribed: false, lag: null })
+    }
   }
 }
 

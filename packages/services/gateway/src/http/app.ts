@@ -83,8 +83,9 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
       const exchange = new Exchange(c, shared, memory, control)
       checkParameters(exchange.params, exchange.query, route.query ?? {})
       if (exchange.params['group'] !== undefined) requireUserGroup(exchange.params['group'], control)
-      if (exchange.grant !== null && route.acceptsTokens !== true)
+      if (exchange.grant !== null && route.acceptsTokens !== true) {
         throw new GatewayError(40_301, 'A token does not allow this call')
+      }
       if (route.isAudited === true) c.env.onChange?.(`${route.method} ${route.path}`, 'GATEWAY', undefined)
       const reply = await route.handle(exchange)
       const { outgoing } = exchange

@@ -24,7 +24,9 @@ export class EventMemory {
     const accounts: [Quota, QuotaOwner][] = [[this.#principals, { principal }]]
     if (tokenId !== undefined) accounts.unshift([this.#tokens, { principal, tokenId }])
     const countOf = (owner: QuotaOwner): number => holders.get(owner.tokenId) ?? 0
-    for (const [quota, owner] of accounts) if (countOf(owner) === 0) quota.check(owner, size)
+    for (const [quota, owner] of accounts) {
+      if (countOf(owner) === 0) quota.check(owner, size)
+    }
     for (const [quota, owner] of accounts) {
       if (countOf(owner) === 0) quota.charge(owner, size)
       holders.set(owner.tokenId, countOf(owner) + 1)

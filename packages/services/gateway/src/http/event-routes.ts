@@ -63,8 +63,9 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
   const { caller, clock } = exchange
   const { read, write, keys, ttlSeconds } = await exchange.json(NewToken)
   const names = [...new Set([...read, ...write])].map((name) => requireUserTopic(name, exchange.control))
-  if (names.length === 0)
+  if (names.length === 0) {
     throw new GatewayError(422, 'Specify the topics that the token grants access to in `read` or `write`')
+  }
   const rights = await rightsOfTopics(caller.kafka.engine, names)
   for (const [at, { mayRead, mayWrite, isMissing }] of rights.entries()) {
     const name = names[at]!

@@ -41,8 +41,9 @@ export class Entry {
       return rendering.then(
         (rendered) => {
           const length = this.#cachedChars + rendered.json.length
-          if (rendered.isVolatile === true || length > MAX_GROWTH * this.size) this.#rendered.delete(name)
-          else {
+          if (rendered.isVolatile === true || length > MAX_GROWTH * this.size) {
+            this.#rendered.delete(name)
+          } else {
             this.#rendered.set(name, rendered)
             this.#cachedChars = length
           }

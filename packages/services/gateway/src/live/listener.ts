@@ -117,8 +117,9 @@ export class Listener implements Subscriber {
       // All records of a new partition are new.
       while (topic.offsets.length <= partition) advance(topic, topic.offsets.length, 0)
       const offset = topic.offsets[partition]!
-      if (offset < (this.#isInSnapshot ? (topic.snapshotEnds[partition] ?? 0) : tail.from))
+      if (offset < (this.#isInSnapshot ? (topic.snapshotEnds[partition] ?? 0) : tail.from)) {
         return this.#backlog.runLimited(this.caller, () => this.#readBacklog(topic, partition))
+      }
       if (!this.#isInSnapshot && offset < tail.to) return this.#fromTail(topic, partition, offset)
     }
     if (!this.#isInSnapshot) return new Promise((resolve) => (this.#wake = () => resolve([])))

@@ -11,8 +11,9 @@ describe('server-sent events', () => {
     await producer.send('a', { value: 'old' })
     const first = await listen(`${url}/topics/a,b/events`)
     first.close()
-    for (const n of numbers(0, 9))
+    for (const n of numbers(0, 9)) {
       await producer.send(n < 8 ? 'a' : 'b', { value: `${n}`, partition: n < 8 ? n % 3 : 0 })
+    }
     const second = await listen(`${url}/topics/a,b/events`, { 'last-event-id': first.firstId })
     const before = await second.take(4)
     const other = await another()

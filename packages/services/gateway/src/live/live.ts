@@ -139,8 +139,9 @@ async function startOf(
   await forEachConcurrently(epochs.entries(), CONCURRENT_EPOCH_CHECKS, async ([partition, leaderEpoch]) => {
     if (leaderEpoch >= observed[partition]!.leaderEpoch) return
     const position = { partition, offset: offsets[partition]!, leaderEpoch }
-    if ((await findTruncation(kafka.engine, name, position, { isObservedEpoch: true })) !== null)
+    if ((await findTruncation(kafka.engine, name, position, { isObservedEpoch: true })) !== null) {
       throw new GatewayError(416, `${name}-${partition} has lost records before the cursor. Reconnect without it`)
+    }
   })
   return { ...common, offsets, epochs, starts: [] }
 }

@@ -151,8 +151,9 @@ export class Device {
   ): Promise<boolean> {
     const { maxPacketBytes } = this.#host
     const size = await this.#withTimeout(keepAliveTimeoutMs, this.#wire.nextSize())
-    if (size > maxPacketBytes)
+    if (size > maxPacketBytes) {
       throw new MqttError(Reason.tooLarge, `The packet exceeds the limit of ${maxPacketBytes} bytes`)
+    }
     const isLarge = size > SMALL_BYTES
     if (isLarge) await partialPackets.acquire(size)
     let packet: Packet
@@ -179,24 +180,29 @@ export class Device {
       if ((packet.reasonCode ?? 0) === 0) this.#will = null
       return false
     }
-    if (packet.cmd === 'pingreq') this.#wire.send({ cmd: 'pingresp' })
-    else if (packet.cmd === 'subscribe') {
+    if (packet.cmd === 'pingreq') {
+      this.#wire.send({ cmd: 'pingresp' })
+    } else if (packet.cmd === 'subscribe') {
       const granted = packet.subscriptions.map(() => (this.#wire.version === 5 ? Reason.notPossible : 0x80))
       const properties = this.#reasonOf('This gateway only takes messages. Read them from Kafka')
       this.#wire.send({ cmd: 'suback', messageId, granted, properties })
     } else if (packet.cmd === 'unsubscribe') {
       this.#wire.send({ cmd: 'unsuback', messageId, granted: packet.unsubscriptions.map(() => Reason.noSubscription) })
-    } else throw new MqttError(Reason.protocolError, `The packet ${packet.cmd} is not expected`)
+    } else {
+      throw new MqttError(Reason.protocolError, `The packet ${packet.cmd} is not expected`)
+    }
     return true
   }
 
   /** Resolves once the message is queued in the producer, which preserves the order. */
   async #publish(packet: IPublishPacket): Promise<void> {
     const { qos, messageId = 0 } = packet
-    if (qos === 2)
+    if (qos === 2) {
       throw new MqttError(Reason.badQos, 'Use QoS 1. The gateway does not keep the sessions that QoS 2 requires')
-    if (packet.properties?.topicAlias !== undefined)
+    }
+    if (packet.properties?.topicAlias !== undefined) {
       throw new MqttError(Reason.badAlias, 'Topic aliases are not supported')
+    }
     if (qos === 1 && messageId === 0) throw new MqttError(Reason.protocolError, 'QoS 1 needs a packet id')
     // A PUBACK makes the device discard the message, so it is sent only for non-retriable errors.
     const getsPuback = ({ reason }: MqttError): boolean =>
@@ -207,8 +213,9 @@ export class Device {
     const written = outgoing instanceof MqttError ? outgoing : this.#write(outgoing)
     void this.#responses.runExclusive(async () => {
       const failure = await written
-      if (failure !== null && !getsPuback(failure)) this.end(failure)
-      else if (qos === 1) {
+      if (failure !== null && !getsPuback(failure)) {
+        this.end(failure)
+      } else if (qos === 1) {
         const refused = failure !== null && { properties: this.#reasonOf(failure.message) }
         this.#wire.send({ cmd: 'puback', messageId, reasonCode: failure?.reason ?? 0, ...refused })
       }
@@ -251,8 +258,9 @@ export class Device {
 
   #log(message: string, refusal: MqttError | null): void {
     const details = { clientId: this.#clientId.slice(0, MAX_REASON_LENGTH), reason: refusal?.message }
-    if (refusal !== null && this.#caller !== null)
+    if (refusal !== null && this.#caller !== null) {
       this.#host.warnings.log(this.#caller.kafka.engine.world.logger, message, details)
+    }
   }
 
   /** Ends the connection if a read takes longer than `ms`. 0: no limit. */

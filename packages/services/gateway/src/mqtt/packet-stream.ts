@@ -52,8 +52,9 @@ export class PacketStream {
       filled += copied
     }
     const packet = this.#parse(bytes)
-    if (packet === null || packet instanceof Error)
+    if (packet === null || packet instanceof Error) {
       throw new MqttError(Reason.malformed, packet?.message ?? 'No packet')
+    }
     return packet
   }
 

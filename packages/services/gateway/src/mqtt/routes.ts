@@ -17,8 +17,9 @@ export class Routes {
       const topic = route.slice(at + 1)
       const isLevel = (level: string, index: number): boolean =>
         level === '+' || (level === '#' && index === filter.length - 1) || !/[+#]/.test(level)
-      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic))
+      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) {
         return { filter, topic: requireUserTopic(topic, DEFAULT_CONTROL_RESOURCES) }
+      }
       throw new GatewayError(400, `"${route}" is not a route: use MQTT_FILTER=TOPIC, such as rooms/+/heat=heat`)
     })
   }

@@ -105,8 +105,9 @@ export class MqttServer {
       const own = this.#users.get(caller.principal)?.devices
       // The fair share of `Quota`, except that connections without a login count as free, because they can be evicted.
       const free = this.#maxConnections - this.#sockets.size + this.#unauthenticated.size
-      if (caller.principal !== '' && own !== undefined && !own.has(clientId) && own.size >= free)
+      if (caller.principal !== '' && own !== undefined && !own.has(clientId) && own.size >= free) {
         throw new MqttError(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')
+      }
       this.#unauthenticated.delete(address, socket)
       const user = this.#users.get(caller.principal) ?? {
         unacknowledged: new ByteSemaphore(USER_BYTES, this.#budget),

@@ -18,7 +18,9 @@ export function detach(records: readonly ConsumerRecord[]): readonly ConsumerRec
   for (const { key, value, headers } of records) {
     count(key)
     count(value)
-    for (const name in headers) for (const one of [headers[name] ?? null].flat()) count(one)
+    for (const name in headers) {
+      for (const one of [headers[name] ?? null].flat()) count(one)
+    }
   }
   const retainedBytes = [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)
   return retainedBytes > 2 * usedBytes + MIN_WASTED_BYTES ? records.map(copyRecord) : records
@@ -26,8 +28,9 @@ export function detach(records: readonly ConsumerRecord[]): readonly ConsumerRec
 
 function copyRecord(record: ConsumerRecord): ConsumerRecord {
   const headers = Object.create(null) as Record<string, Buffer | null | (Buffer | null)[]>
-  for (const [name, value = null] of Object.entries(record.headers))
+  for (const [name, value = null] of Object.entries(record.headers)) {
     headers[name] = value === null || Buffer.isBuffer(value) ? copy(value) : value.map(copy)
+  }
   return { ...record, key: copy(record.key), value: copy(record.value), headers }
 }
 

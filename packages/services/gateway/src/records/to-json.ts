@@ -160,8 +160,9 @@ export async function withSchema(
 ): Promise<Rendered | null> {
   const named = detectSchema(record[options.part]!, record.headers[headerName(options.part)])
   if (registry === null || named === null) return null
-  if (!decoders.has(registry))
+  if (!decoders.has(registry)) {
     decoders.set(registry, new RecordDecoder(registry, kafka.engine.world.clock, { isRegistryOptional: false }))
+  }
   const result = await decoders
     .get(registry)!
     .decode(named, { ...options, topic: record.topic }, (step) => cpu.run(step))

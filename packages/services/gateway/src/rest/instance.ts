@@ -207,8 +207,9 @@ export class Instance {
     for (const [at, { topic, partition, offset }] of records.entries()) {
       const key = keyOf({ topic, partition })
       if (!assigned.has(key)) continue
-      if (at < count) this.#delivered.set(key, { topic, partition, offset: offset + 1 })
-      else {
+      if (at < count) {
+        this.#delivered.set(key, { topic, partition, offset: offset + 1 })
+      } else {
         assigned.delete(key)
         this.#dropPrefetched(key)
         this.#consumer!.seek({ topic, partition }, offset)
@@ -222,8 +223,11 @@ export class Instance {
     if (chosen.length === 0) return
     if (this.#consumer === null) await this.caller.kafka.admin().groups.commit(this.#groupId, chosen)
     else await this.#consumer.commit(chosen)
-    if (offsets === null)
-      for (const one of chosen) if (this.#delivered.get(keyOf(one)) === one) this.#delivered.delete(keyOf(one))
+    if (offsets === null) {
+      for (const one of chosen) {
+        if (this.#delivered.get(keyOf(one)) === one) this.#delivered.delete(keyOf(one))
+      }
+    }
   }
 
   async committed(locations: readonly TopicPartition[]): Promise<OffsetAndMetadata[]> {
@@ -282,9 +286,9 @@ export class Instance {
           const prefetchedBytes = [...this.#prefetched.values()].reduce((sum, { size }) => sum + size, 0)
           batch.resolve(records.at(-1)!)
           consumer.pause([batch])
-          if (prefetchedBytes > MAX_PREFETCH_BYTES || this.#prefetched.has(key))
+          if (prefetchedBytes > MAX_PREFETCH_BYTES || this.#prefetched.has(key)) {
             consumer.seek(batch, records[0]!.offset)
-          else {
+          } else {
             const size = sizeOfRecords(records)
             this.#prefetched.set(key, { records: detach(records), at: 0, size })
             this.#prefetchQuota.charge(this.caller, size)

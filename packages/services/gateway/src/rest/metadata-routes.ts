@@ -70,7 +70,9 @@ export const metadataRoutes: readonly Route[] = [
 async function describeTopic({ caller: { kafka }, topic: name }: Exchange): Promise<Reply> {
   const { partitions } = await fetchTopic(kafka, name)
   const { succeeded, failed } = await partial(kafka.admin().configs.describe({ type: 'topic', name }))
-  for (const error of failed.values()) if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
+  for (const error of failed.values()) {
+    if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
+  }
   const configs = Object.fromEntries(succeeded[0]?.entries.map((one) => [one.name, one.value]) ?? [])
   return reply({ name, configs, partitions: partitions.map(partitionResponse) })
 }

@@ -110,8 +110,9 @@ async function stream(exchange: Exchange): Promise<null> {
           exchange.memory.reserve(-size)
         })
         // With an idempotency key, each record is a separate producer, so only waiting preserves the order.
-        if (fingerprint !== null || waiting >= MAX_IN_FLIGHT_RECORDS || waitingBytes >= MAX_IN_FLIGHT_BYTES)
+        if (fingerprint !== null || waiting >= MAX_IN_FLIGHT_RECORDS || waitingBytes >= MAX_IN_FLIGHT_BYTES) {
           await drained(responses)
+        }
         await waitForDrain(outgoing)
       }
       // Release the whitespace between objects.

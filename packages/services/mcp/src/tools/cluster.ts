@@ -58,8 +58,9 @@ export const clusterTools: readonly Tool[] = [
     'Describes a topic: its owner, description, key and value schemas, non-default configs, consumer groups, and partition offsets and replicas',
     { topic: TOPIC },
     async (path, { get, controlResources }) => {
-      if (isControlTopic(path.topic, await controlResources()))
+      if (isControlTopic(path.topic, await controlResources())) {
         throw new Error(`${path.topic} is a control topic, which this server omits`)
+      }
       const { topic, parts, readers } = await get('getTopic', path)
       const [catalog, schemas, configs] = await Promise.all([
         orReason(
@@ -100,8 +101,9 @@ export const clusterTools: readonly Tool[] = [
     `Describes a consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
     { group: text('The id of a group') },
     async (path, { get, controlResources }) => {
-      if (isControlGroup(path.group, await controlResources()))
+      if (isControlGroup(path.group, await controlResources())) {
         throw new Error(`${path.group} is a service's group, which this server omits`)
+      }
       const { group, state, members, parts, deadLetters } = await get('getGroup', path)
       return { group: withoutCharts(group), state, deadLetterTopic: deadLetters, members, partitions: parts }
     },

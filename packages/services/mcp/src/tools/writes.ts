@@ -42,8 +42,9 @@ export const writeTools: readonly Tool[] = [
           cause: error,
         })
       })
-      if (key !== undefined && subjects?.key != null)
+      if (key !== undefined && subjects?.key != null) {
         throw new Error(`The keys of ${topic} have a schema, and this tool writes only strings as keys`)
+      }
       const schemaId = subjects?.value?.id ?? null
       const body = {
         key,

@@ -124,8 +124,9 @@ it.each([
     WAIT,
   )
   const context = { topic, part: 'value', registry: kafka.engine.options.registry } as const
-  for (const one of [SECRET, '', null])
+  for (const one of [SECRET, '', null]) {
     await producer.send(topic, { value: await serde.serialize({ age: 36, email: one } as never, context) })
+  }
 })
 
 it('without the rules, a broker refuses only the records of topics that had a check, until it has them', {

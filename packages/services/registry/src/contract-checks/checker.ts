@@ -52,8 +52,9 @@ function checkOf(versions: Job['versions']): Check {
 function compileCheck(versions: Job['versions']): Check {
   const parsed = new Map<number, KnownSchema>()
   const knownOf = ({ token, text, needed, ...known }: Definition): KnownSchema => {
-    if (!parsed.has(token))
+    if (!parsed.has(token)) {
       parsed.set(token, { ...known, schema: formats[known.schemaType]!.parse(text, needed, true) })
+    }
     return parsed.get(token)!
   }
   try {

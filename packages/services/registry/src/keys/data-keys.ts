@@ -118,13 +118,15 @@ export class DataKeys {
     return await this.topic.change(async (append) => {
       const given: Kek | Dek = key
       if (!('name' in given)) this.kek(given.kekName, false)
-      if (this.#keys.has(keyOf(key)))
+      if (this.#keys.has(keyOf(key))) {
         throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
+      }
       if (!('name' in given)) this.#refuseCopy(given)
       const owner = 'name' in given ? KEKS : given.subject
       if (this.#quota.violation({ principal: owner }) !== null) throw tooManyKeys(owner, 'Delete old keys permanently')
-      if (this.#destroyedQuota.violation({ principal: owner }) !== null)
+      if (this.#destroyedQuota.violation({ principal: owner }) !== null) {
         throw tooManyKeys(owner, `Write tombstones for ${DESTROYED} records to ${this.topic.name}`)
+      }
       const stored = { ...key, ts: this.#now(), deleted: false }
       await append([this.#record(stored, stored)])
       return stored
@@ -136,14 +138,16 @@ export class DataKeys {
     await this.topic.change(async (append) => {
       const keys = find()
       for (const one of keys) {
-        if (requested === 'destroyed' && !one.deleted)
+        if (requested === 'destroyed' && !one.deleted) {
           throw new RegistryError(40471, 'The key must be soft-deleted before it is deleted permanently')
+        }
         if (
           requested !== 'live' &&
           'name' in one &&
           this.deks({ kekName: one.name }, requested === 'destroyed').length > 0
-        )
+        ) {
           throw new RegistryError(42272, `The KEK '${one.name}' still has data keys`)
+        }
         if (requested === 'live' && !('name' in one)) this.kek(one.kekName, false)
       }
       await append(
@@ -160,11 +164,13 @@ export class DataKeys {
   #refuseCopy(dek: Dek): void {
     const fingerprint = fingerprintOf(dek)
     if (fingerprint === null) return
-    if ((this.#destroyed.get(fingerprint) ?? dek.subject) !== dek.subject)
+    if ((this.#destroyed.get(fingerprint) ?? dek.subject) !== dek.subject) {
       throw new RegistryError(42271, 'Invalid key: it belonged to another subject')
+    }
     for (const other of this.#keys.values()) {
-      if (this.#fingerprints.get(other) === fingerprint && 'subject' in other && other.subject !== dek.subject)
+      if (this.#fingerprints.get(other) === fingerprint && 'subject' in other && other.subject !== dek.subject) {
         throw new RegistryError(42271, 'Invalid key: it belongs to another subject')
+      }
     }
   }
 
@@ -190,8 +196,9 @@ export class DataKeys {
     const key = type === 'KEK' ? kekKey(name.name) : dekKey({ ...name, version: name.version ?? 1 })
     if (text !== key) this.#writtenKeys.set(key, text)
     const before = this.#keys.size
-    if (value === null) this.#keys.delete(key)
-    else {
+    if (value === null) {
+      this.#keys.delete(key)
+    } else {
       const { type: _type, offset: _offset, ...stored } = JSON.parse(value) as Readonly<Record<string, unknown>>
       const added = { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<Kek | Dek>
       this.#keys.set(key, added)

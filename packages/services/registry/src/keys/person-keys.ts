@@ -71,8 +71,9 @@ export class PersonKeys {
 
   /** Returns the stored key. If the person has one already, it stays. Rejects with RegistryError. */
   async create(name: PersonKeyName, encryptedKeyMaterial: string): Promise<PersonKey> {
-    if (UNBOUND_KEY_LENGTHS.has(Buffer.from(encryptedKeyMaterial, 'base64').length))
+    if (UNBOUND_KEY_LENGTHS.has(Buffer.from(encryptedKeyMaterial, 'base64').length)) {
       throw new RegistryError(42271, 'Invalid key: it is not bound to its id. Upgrade the client')
+    }
     // The KEK must exist. Otherwise arbitrary KEK names would allow unlimited keys per person.
     await this.#dataKeys.topic.catchUp()
     this.#dataKeys.kek(name.kekName, false)
@@ -80,8 +81,9 @@ export class PersonKeys {
       const value = { keyId: randomBytes(16).toString('hex'), encryptedKeyMaterial }
       if (this.find(name) === undefined) {
         const owner = name.subject
-        if (this.#quota.violation({ principal: owner }) !== null)
+        if (this.#quota.violation({ principal: owner }) !== null) {
           throw tooManyKeys(owner, 'Give the registries more memory with NODE_OPTIONS=--max-old-space-size=MB')
+        }
         await append([[keyOf(name), JSON.stringify(value)]])
       }
       return this.find(name)!

@@ -119,8 +119,9 @@ it('replaces the variables of a request', async () => {
   for (const [path, body] of [
     ['query', { ksql: select }],
     ['query-stream', { sql: select }],
-  ] as const)
+  ] as const) {
     expect(await (await post(`${first.url}/${path}`, { ...body, sessionVariables })).text()).toContain(`["EU'; --"]`)
+  }
   expect((await post(`${first.url}/ksql`, { ksql, sessionVariables: { total: {} } })).status).toBe(400)
 })
 

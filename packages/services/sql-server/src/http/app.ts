@@ -123,8 +123,9 @@ async function commandStatus({ server: { log }, caller }: Call, c: SqlContext): 
   await log.catchUp()
   const [found] = [entity, `\`${entity}\``].flatMap((name) => log.statuses.get(`${type}/${name}/${action}`) ?? [])
   const rights = await Rights.of(caller.kafka, found?.topics ?? [])
-  if (found?.topics.every((topic) => rights.maySee(topic)) !== true)
+  if (found?.topics.every((topic) => rights.maySee(topic)) !== true) {
     throw new ServerError(40_400, 'there is no such command')
+  }
   return found.status
 }
 
@@ -160,8 +161,9 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
     // Waiting for the CPU quota holds the text in memory, so it counts as a request too.
     const release = requests.acquire(call.caller)
     const [statement, ...others] = await statementsOf(sql, sessionVariables, call).finally(release)
-    if (statement?.type !== 'select' || others.length > 0)
+    if (statement?.type !== 'select' || others.length > 0) {
       throw new ServerError(40_001, `${path} takes one "select". Send other statements to /ksql`)
+    }
     await selects.run(statement, await withProperties(call, properties), output)
   } catch (error) {
     if (!writer.hasBegun) throw serverError(error, sql)
@@ -189,8 +191,9 @@ async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
       while (isActive(id) && (await runners.stateOf(id).running?.caughtUp(until)) !== true) {
         if (until.aborted) return false
         await sleep(options.clock, STARTUP_POLL_MS)
-        if (runners.stateOf(id).error !== null)
+        if (runners.stateOf(id).error !== null) {
           throw new ServerError(40_001, `the query ${id} has failed. \`show queries\` has the reason`)
+        }
       }
     }
     return true

@@ -8,8 +8,9 @@ import { Rights, topicsOf } from '../statements/rights.ts'
 
 /** The labels name every user's queries, so this needs the same permission as a broker's metrics. */
 export async function metricsResponse({ server, caller }: Call): Promise<Response> {
-  if (caller.id !== '' && (await isAllowedOnCluster(caller.kafka.engine, AclOperation.DESCRIBE)) !== true)
+  if (caller.id !== '' && (await isAllowedOnCluster(caller.kafka.engine, AclOperation.DESCRIBE)) !== true) {
     throw new ServerError(FORBIDDEN, 'the metrics need the permission DESCRIBE for the cluster')
+  }
   const { log, runners, options } = server
   const queries = [...log.catalog.queries.values()]
   const [lags, rights] = await Promise.all([
@@ -26,8 +27,9 @@ export async function metricsResponse({ server, caller }: Call): Promise<Respons
     })
     const { losses, error, running } = runners.stateOf(query.id)
     const current = statusOf(query, error, rights).state
-    for (const state of ['RUNNING', 'PAUSED', 'ERROR'])
+    for (const state of ['RUNNING', 'PAUSED', 'ERROR']) {
       metrics.gauge(id('state', { state }), () => Number(state === current))
+    }
     metrics.meter(id('late-records')).mark(losses.late)
     metrics.meter(id('skipped-records')).mark(losses.skipped)
     metrics.meter(id('restored-records')).mark(running?.streams.metrics().restoredRecords ?? 0)

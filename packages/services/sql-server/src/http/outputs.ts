@@ -113,8 +113,9 @@ function eventOutput(writer: BodyWriter): FailingOutput {
       for (const message of pendingNotes) await send({ type: 'note', message })
     },
     rows: async (rows) => {
-      for (const part of toChunks(rows, jsonText, CHUNK_LENGTH))
+      for (const part of toChunks(rows, jsonText, CHUNK_LENGTH)) {
         await writer.write(`{"type":"rows","rows":[${part.join(',')}]}\n`)
+      }
     },
     table: ({ rows, total, part }) => {
       const [fitting = []] = toChunks(part === 'latest' ? rows.toReversed() : rows, jsonText, MAX_TABLE_LENGTH)

@@ -97,8 +97,9 @@ function administratorHosts(acls: Acls, principal: string): Hosts {
 function grantOf(acls: Acls, principal: string, { operation, topic }: Permission, control: ControlResources): Grant {
   const topicAcls = aclsOf(acls, topic)
   const literal = hostsOf(withoutPatternGrants(topicAcls, topic), principal, operation)
-  if (requiresLiteralAcl(control, AclOperation.READ, ResourceType.TOPIC, topic) && literal.allowedHosts.length > 0)
+  if (requiresLiteralAcl(control, AclOperation.READ, ResourceType.TOPIC, topic) && literal.allowedHosts.length > 0) {
     return { principal, operation, topic, ...literal, isLiteral: true }
+  }
   return { principal, operation, topic, ...hostsOf(topicAcls, principal, operation) }
 }
 
@@ -114,8 +115,9 @@ export async function grantsFor(query: PersistentQuery, caller: Caller, kafka: K
     mayAlterCluster(caller.kafka.engine),
     fetchControlResources(kafka.engine),
   ])
-  if (context?.staticUsers?.superUsers.includes(context.principal) === true)
+  if (context?.staticUsers?.superUsers.includes(context.principal) === true) {
     return assumedGrants(query, context.principal).map((grant) => ({ ...grant, wasSuperUser: true }))
+  }
   const principals = context === null ? possiblePrincipals(query, caller, acls) : [context.principal]
   const grants = principals.flatMap((principal) => {
     const own = permissionsOf(query).map((one) => grantOf(acls, principal, one, control))

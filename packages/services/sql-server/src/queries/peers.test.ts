@@ -30,8 +30,9 @@ it('accepts a signature only at its receiver, for its path, and until it expires
   await receiver.check(header, target)
   expect(await sentHeader()).toBe(header)
   await expect(receiver.check(undefined, target)).rejects.toMatchObject(forbidden)
-  for (const other of ['/peers/R/a?key=o%27b', '/peers/Q/b?key=o%27b', '/peers/Q/a?key=c', '/peers/Q/a'])
+  for (const other of ['/peers/R/a?key=o%27b', '/peers/Q/b?key=o%27b', '/peers/Q/a?key=c', '/peers/Q/a']) {
     await expect(receiver.check(header, other)).rejects.toMatchObject(forbidden)
+  }
   await expect(sender.check(header, target)).rejects.toMatchObject(forbidden)
 
   await clock.runFor(61_000)

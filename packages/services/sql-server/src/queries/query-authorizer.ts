@@ -64,8 +64,9 @@ export class QueryAuthorizer {
       )
       if (isAllowed || readsAllSubjects === false) return isAllowed
       // Unlike skipping the record, stopping loses nothing if the revocation was a mistake.
-      if (readsAllSubjects === true)
+      if (readsAllSubjects === true) {
         throw new Error("the query's author no longer has READ for the topic _schemas. Grant it, or replace the query")
+      }
       throw new Error('the registry was unavailable when the query was created, so create or replace the query')
     }
     return {
@@ -84,16 +85,18 @@ async function fetchListing(kafka: Kafka, mechanism: string | null): Promise<Lis
   const [acls, context] = await Promise.all([listAcls(kafka), fetchSecurityContext(kafka.engine)])
   const { superUsers = null, plainUsers = null } = context?.staticUsers ?? {}
   // Apache Kafka lists only the users of SCRAM.
-  if (mechanism === null || (plainUsers === null && !mechanism.startsWith('scram')))
+  if (mechanism === null || (plainUsers === null && !mechanism.startsWith('scram'))) {
     return { acls, superUsers, passwordUsers: null }
+  }
   const scramUsers = (await kafka.admin().users.list()).map(({ name }) => `User:${name}`)
   return { acls, superUsers, passwordUsers: new Set([...scramUsers, ...(plainUsers ?? [])]) }
 }
 
 function findProblem(query: PersistentQuery, entry: Entry, listing: Listing): string | null {
   const author = entry.author.replace(/^user /, 'User:')
-  if (author.startsWith('User:') && listing.passwordUsers?.has(author) === false)
+  if (author.startsWith('User:') && listing.passwordUsers?.has(author) === false) {
     return 'the credentials of its author have been deleted. Create the query again as another user'
+  }
   return findLost(entry.grants ?? assumedGrants(query, author), listing)
 }
 

@@ -29,6 +29,8 @@ export async function watchRestarts(
 async function memberIdsOf(kafka: Kafka, groupIds: readonly string[]): Promise<string[]> {
   if (groupIds.length === 0) return []
   const { succeeded, failed } = await partial(kafka.admin().groups.describe(groupIds))
-  for (const error of failed.values()) if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+  for (const error of failed.values()) {
+    if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+  }
   return succeeded.flatMap(({ members }) => members.map(({ memberId }) => memberId))
 }

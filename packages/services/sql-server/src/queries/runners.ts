@@ -217,12 +217,15 @@ export class Runners {
       this.#runners.delete(id)
       this.#retire(runner.applicationId, runner)
       // After a truncation of the command log, the same id can belong to another query.
-      if (query?.applicationId === runner.applicationId)
+      if (query?.applicationId === runner.applicationId) {
         this.#runners.set(id, new Runner(query, this.#options, this.#stopping.get(query.applicationId), runner))
+      }
     }
-    for (const [id, query] of queries)
-      if (!this.#runners.has(id))
+    for (const [id, query] of queries) {
+      if (!this.#runners.has(id)) {
         this.#runners.set(id, new Runner(query, this.#options, this.#stopping.get(query.applicationId)))
+      }
+    }
   }
 
   /** Deletes the files of queries that ended while this server was down. */

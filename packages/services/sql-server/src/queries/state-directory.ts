@@ -33,8 +33,9 @@ export class StateDirectory {
   async sizeOf(applicationId: string): Promise<number> {
     const path = this.pathOf(applicationId)
     let bytes = 0
-    for (const name of (await readdir(path, { recursive: true }).catch(nullIfMissing)) ?? [])
+    for (const name of (await readdir(path, { recursive: true }).catch(nullIfMissing)) ?? []) {
       bytes += (await stat(join(path, name)).catch(nullIfMissing))?.size ?? 0
+    }
     return bytes
   }
 

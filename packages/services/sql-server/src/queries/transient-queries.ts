@@ -82,8 +82,9 @@ export class TransientQueries {
         allChanges: output.table === undefined,
         onMemory: (bytes) => this.#trackMemory(running, bytes),
       })
-      if (!query.ends && query.table !== null && output.table === undefined)
+      if (!query.ends && query.table !== null && output.table === undefined) {
         throw new SqlError('"order by" is not possible with "emit changes" here, because rows cannot be retracted')
+      }
       await output.begin(queryId, query, query.ends)
       await send(query, call, output)
       if (signal.aborted && signal.reason !== null) throw signal.reason
@@ -100,8 +101,9 @@ export class TransientQueries {
       this.#bytes += bytes - running.bytes
       running.bytes = bytes
     }
-    if (bytes > queryBytes) this.#evict(running, `the query needs more than ${queryBytes} bytes of memory`)
-    else if (this.#bytes > allQueriesBytes) {
+    if (bytes > queryBytes) {
+      this.#evict(running, `the query needs more than ${queryBytes} bytes of memory`)
+    } else if (this.#bytes > allQueriesBytes) {
       const largest = [...this.#running.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))
       this.#evict(largest, 'the memory for queries is full, and this one has the most')
     }

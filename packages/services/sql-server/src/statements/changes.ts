@@ -54,8 +54,9 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
     if (offset === null) continue
     call.onChange(statement.type, commandId)
     if (removes) await finish(command, catalog, call)
-    if (!(await untilRestarted(limits.clientTimeoutMs)))
+    if (!(await untilRestarted(limits.clientTimeoutMs))) {
       throw new ServerError(50_300, 'the change is stored, but not every server has confirmed it yet')
+    }
     return {
       '@type': 'currentStatus',
       commandId,
@@ -70,8 +71,9 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
 async function warningsFor(command: Command, catalog: Catalog, { environment }: Call): Promise<Entity['warnings']> {
   const warnings: { message: string }[] = []
   const onProblem = (message: string): void => void warnings.push({ message })
-  if ('query' in command && command.query !== null && command.query.joinsCurrentRows !== true)
+  if ('query' in command && command.query !== null && command.query.joinsCurrentRows !== true) {
     await reportUnstableHistories(command.query.sources, catalog, { ...environment, onProblem })
+  }
   return warnings
 }
 
@@ -102,14 +104,16 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   for (const query of started) rights.authorizeQuery(query)
   if (added !== undefined && !rights.maySee(added.topic)) rights.authorize('READ', added.topic)
   if (removed !== undefined) authorizeRemoval(removed, rights, call)
-  if (shadows.some((topic) => !rights.mayRead(topic) || !rights.mayWrite(topic)))
+  if (shadows.some((topic) => !rights.mayRead(topic) || !rights.mayWrite(topic))) {
     throw new ServerError(
       FORBIDDEN,
       `${added!.name} would shadow a topic for which you lack READ or WRITE. Choose another name`,
     )
+  }
   checkLimits(catalog, after, limits)
-  if (started.some(({ applicationId }) => log.leftovers.has(applicationId)))
+  if (started.some(({ applicationId }) => log.leftovers.has(applicationId))) {
     throw new ServerError(50_300, 'the state of a previous run of this query is still being deleted. Try again soon')
+  }
   const [query] = started
   if (query === undefined) return { shadows }
   return { shadows, ...(await authorPermissions(query, call)) }
@@ -128,18 +132,21 @@ async function authorPermissions(
 }
 
 function checkLimits(before: Catalog, after: Catalog, limits: Limits): void {
-  if (after.queries.size > Math.max(before.queries.size, limits.persistentQueries))
+  if (after.queries.size > Math.max(before.queries.size, limits.persistentQueries)) {
     throw new SqlError(`there are ${limits.persistentQueries} persistent queries already. Terminate one of them`)
-  if (after.sources.size > Math.max(before.sources.size, limits.sources))
+  }
+  if (after.sources.size > Math.max(before.sources.size, limits.sources)) {
     throw new SqlError(`there are ${limits.sources} streams and tables already. Drop one of them`)
+  }
 }
 
 function authorizeTermination(query: PersistentQuery, rights: Rights, call: Call): void {
   const isAuthor = isAuthorOf(call.server.log.queryEntries.get(query.id), call)
   if (isAuthor && call.caller.id !== '') return
   // The message names no topic of a query that the caller may not see.
-  if (!rights.maySee(query.sink.topic))
+  if (!rights.maySee(query.sink.topic)) {
     throw new ServerError(FORBIDDEN, 'this would affect a query that you may not see. `show queries` lists the others')
+  }
   rights.authorizeQuery(query)
   if (!isAuthor) requireTopicOwner(query.id, query.sink.topic, rights)
 }

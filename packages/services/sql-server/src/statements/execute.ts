@@ -23,8 +23,9 @@ export async function statementsOf(script: string, variables: Map<string, string
 export async function execute(script: string, variables: Map<string, string>, given: Call): Promise<Entity[]> {
   const statements = await statementsOf(script, variables, given)
   const select = statements.find(({ type }) => type === 'select')
-  if (select !== undefined)
+  if (select !== undefined) {
     throw serverError(new ServerError(40_002, 'send a "select" to /query or to /query-stream'), select.text)
+  }
   const entities: Entity[] = []
   let call = given
   for (const statement of statements) {

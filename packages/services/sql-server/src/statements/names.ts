@@ -40,8 +40,11 @@ export async function catalogFor(
     const isAlsoTopic = text !== source.topic && rights.maySee(text) && rights.exists(text)
     if (rights.maySee(source.topic)) {
       if (isAlsoTopic && !mayShadow(source, text, call)) throw ambiguousName(text, source)
-    } else if (isAlsoTopic) hidden.push(source.name)
-    else rights.authorize('READ', source.topic)
+    } else if (isAlsoTopic) {
+      hidden.push(source.name)
+    } else {
+      rights.authorize('READ', source.topic)
+    }
   }
   return catalog.without(hidden)
 }
@@ -54,7 +57,9 @@ export async function authorizeReplacement(statement: Statement, catalog: Catalo
     source === undefined || isAuthorOf(call.server.log.sourceEntries.get(source.name), call) ? [] : source.topic,
   )
   const rights = await Rights.of(call.caller.kafka, topics)
-  for (const topic of topics) if (!rights.maySee(topic)) rights.authorize('WRITE', topic)
+  for (const topic of topics) {
+    if (!rights.maySee(topic)) rights.authorize('WRITE', topic)
+  }
 }
 
 /** An unquoted name prefers the upper-case declaration, which would capture the statements meant for another. */
@@ -62,8 +67,9 @@ export function refuseCaseVariant(command: Command, call: Call): void {
   if (command.type !== 'create') return
   const { name } = command.source
   for (const [other, entry] of call.server.log.sourceEntries) {
-    if (!isAuthorOf(entry, call) && other !== name && other.toUpperCase() === name.toUpperCase())
+    if (!isAuthorOf(entry, call) && other !== name && other.toUpperCase() === name.toUpperCase()) {
       throw new SqlError(`${name} differs only in case from a declaration of another user. Choose another name`)
+    }
   }
 }
 
@@ -75,7 +81,8 @@ export function mayShadow({ name }: Source, topic: string, call: Call): boolean 
 /** Returns a lookup of the existing topics whose names resolve to a declaration over another topic. */
 export async function shadowedTopics(kafka: Kafka): Promise<(source: Source) => string[]> {
   const byName = new Map<string, string[]>()
-  for (const { name } of await kafka.admin().topics.list({ internal: true }))
+  for (const { name } of await kafka.admin().topics.list({ internal: true })) {
     for (const key of new Set([name, name.toUpperCase()])) byName.set(key, [...(byName.get(key) ?? []), name])
+  }
   return ({ name, topic }) => (byName.get(name) ?? []).filter((one) => one !== topic)
 }

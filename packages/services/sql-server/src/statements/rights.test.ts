@@ -18,15 +18,18 @@ it('needs a login, and shows a user only what the ACLs allow', async () => {
   const { sql, first, bob, grant } = await withBob()
   await sql.execute(ORDERS + SALES + inserts('EU'))
   await sql.caughtUp()
-  for (const stranger of [new SqlClient(first), clientOf(first, 'bob', 'wrong')])
+  for (const stranger of [new SqlClient(first), clientOf(first, 'bob', 'wrong')]) {
     await expect(stranger.execute('show streams')).rejects.toMatchObject({ code: 40_100 })
+  }
   await grant('describe', '*')
   expect(await bob.execute('show streams; show queries')).toMatchObject([{ streams: [] }, { queries: [], rows: [] }])
   expect(await bob.sources()).toEqual([])
-  for (const select of [BY_KEY, 'select * from sales', 'select * from orders emit changes'])
+  for (const select of [BY_KEY, 'select * from sales', 'select * from orders emit changes']) {
     await expect(rowsOf(bob, select)).rejects.toMatchObject(FORBIDDEN)
-  for (const statement of ['describe sales', 'explain CTAS_SALES_1', inserts('EU')])
+  }
+  for (const statement of ['describe sales', 'explain CTAS_SALES_1', inserts('EU')]) {
     await expect(bob.execute(statement)).rejects.toMatchObject(FORBIDDEN)
+  }
   await expect(bob.execute('terminate all')).rejects.toThrow('a query that you may not see')
   await grant('read', 'SALES')
   await vi.waitFor(async () => expect(await rowsOf(bob, BY_KEY)).toEqual([{ REGION: 'EU', TOTAL: 1 }]), SOON)
@@ -36,8 +39,9 @@ it('needs a login, and shows a user only what the ACLs allow', async () => {
     'terminate CTAS_SALES_1',
     'terminate all',
     'drop table sales',
-  ])
+  ]) {
     await expect(bob.execute(statement)).rejects.toMatchObject(FORBIDDEN)
+  }
   expect(await queriesOf(bob)).toHaveLength(1)
 }, 60_000)
 
@@ -50,8 +54,9 @@ it('starts a persistent query only for a user who may read its sources and write
   await grant('read', 'orders')
   await vi.waitFor(() => expect(bob.execute(SALES)).rejects.toThrow('WRITE for the topic SALES'), SOON)
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).not.toContain('SALES')
-  for (const statement of ['drop stream orders', ORDERS.replace('create', 'create or replace')])
+  for (const statement of ['drop stream orders', ORDERS.replace('create', 'create or replace')]) {
     await expect(bob.execute(statement)).rejects.toThrow('WRITE for the topic orders')
+  }
   await bob.execute(`${ORDERS.replace('orders', 'own')} drop stream own`)
   await grant('write', 'SALES')
   await vi.waitFor(() => bob.execute(SALES), SOON)
@@ -66,11 +71,13 @@ it("neither reveals nor replaces another user's query", async () => {
   await sql.execute(ORDERS + SALES)
   const compatible = SALES.replace('create', 'create or replace')
   const incompatible = compatible.replace('sum', 'max')
-  for (const statement of [incompatible, `explain ${incompatible}`])
+  for (const statement of [incompatible, `explain ${incompatible}`]) {
     await expect(bob.execute(statement)).rejects.toThrow('WRITE for the topic SALES')
+  }
   await grant('write', 'SALES')
-  for (const statement of [compatible, 'pause all'])
+  for (const statement of [compatible, 'pause all']) {
     await vi.waitFor(() => expect(bob.execute(statement)).rejects.toThrow('belongs to another user'), SOON)
+  }
 }, 60_000)
 
 it('masks tagged fields, also in a pull query, and does not copy them', async () => {
@@ -103,8 +110,9 @@ it('lets the owner of a sink pause an unmasking query, but neither resume nor re
   const replacement = SALES.replace('create', 'create or replace')
   await expect(bob.execute(replacement)).rejects.toThrow('also needs --unmask')
   await expect(bob.execute(replacement, unmasked)).rejects.toThrow('you may not see tagged fields')
-  for (const statement of ['resume all', 'resume CTAS_SALES_1'])
+  for (const statement of ['resume all', 'resume CTAS_SALES_1']) {
     await expect(bob.execute(statement)).rejects.toThrow('you may not see tagged fields')
+  }
   expect(await queriesOf(sql)).toMatchObject([{ state: 'PAUSED' }])
   await sql.execute('resume all')
 }, 60_000)

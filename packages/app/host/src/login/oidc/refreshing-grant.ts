@@ -59,9 +59,11 @@ export class RefreshingGrant implements Grant {
 
   async #refresh(refreshToken: string): Promise<void> {
     const result = await this.#issuer.refresh(refreshToken, this.identity.sub)
-    if (result === 'ended') this.#isEnded = true
-    else if (result !== 'unavailable') this.#store(result)
-    else {
+    if (result === 'ended') {
+      this.#isEnded = true
+    } else if (result !== 'unavailable') {
+      this.#store(result)
+    } else {
       const nowMs = this.#clock.now()
       this.#refreshAtMs = nowMs + Math.max(RETRY_INTERVAL_MS, (this.#expiresAtMs - nowMs) / 10)
     }

@@ -25,8 +25,9 @@ export async function compareKeys(engines: Engines, range: Range): Promise<Diffe
     (await new Offsets(engines[side]).list(range, 'end', { isolation }))[0]!.offset
   const [mirrorStable, sourceStable] = [await endOf('mirror'), await endOf('source')]
   const to = Math.min(range.to, mirrorStable, sourceStable)
-  if (mirrorStable < Math.min(range.to, sourceStable) && (await endOf('source', 'uncommitted')) === range.to)
+  if (mirrorStable < Math.min(range.to, sourceStable) && (await endOf('source', 'uncommitted')) === range.to) {
     return { offset: mirrorStable, reason: 'the mirror has missed the end of this transaction' }
+  }
 
   const unmatched = new Map<string, { readonly offset: number; readonly side: Side }>()
   let bytes = 0
@@ -40,8 +41,9 @@ export async function compareKeys(engines: Engines, range: Range): Promise<Diffe
     } else if (record.value !== null && record.key !== null) {
       unmatched.set(key, { offset, side: source === undefined ? 'mirror' : 'source' })
       bytes += key.length + ENTRY_OVERHEAD_BYTES
-      if (bytes > MAX_UNMATCHED_BYTES)
+      if (bytes > MAX_UNMATCHED_BYTES) {
         return { offset, reason: 'not checked from here on: too many keys await compaction' }
+      }
     }
   }
   // The record that replaced a value may be beyond the common range.
@@ -61,8 +63,9 @@ async function* pairsOf(engines: Engines, range: Range): AsyncGenerator<Partial<
   let next = await mirrored.next()
   for await (const source of recordsOf(engines.source, range)) {
     for (; !next.done && next.value.offset < source.offset; next = await mirrored.next()) yield { mirror: next.value }
-    if (next.done || next.value.offset > source.offset) yield { source }
-    else {
+    if (next.done || next.value.offset > source.offset) {
+      yield { source }
+    } else {
       yield { source, mirror: next.value }
       next = await mirrored.next()
     }

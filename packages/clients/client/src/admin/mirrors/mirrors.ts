@@ -80,8 +80,9 @@ export class Mirrors {
     topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
     options: AdminCallOptions = {},
   ): Promise<void> {
-    if (!MIRROR_NAME_PATTERN.test(name))
+    if (!MIRROR_NAME_PATTERN.test(name)) {
       throw invalid(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
+    }
     const { random } = this.#engine.world
     const link = validateLink({
       exclude: DEFAULT_MIRROR_EXCLUDE,

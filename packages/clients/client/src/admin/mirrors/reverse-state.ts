@@ -62,8 +62,9 @@ export async function planGroupRewinds(
 }
 
 export async function rewindGroups(old: Kafka, rewinds: readonly GroupRewind[]): Promise<void> {
-  for (const { groupId, isShareGroup, offsets } of rewinds)
+  for (const { groupId, isShareGroup, offsets } of rewinds) {
     await (isShareGroup ? setShareOffsets : commitOffsets)(old.engine, groupId, offsets, {})
+  }
 }
 
 /** Returns the transactional ids with an open transaction in one of the topics. */
@@ -80,10 +81,11 @@ export async function openTransactions(old: Kafka, topics: Truncations): Promise
 /** Brokers silently omit the groups and transactions that the caller may not describe, so a failback misses them. */
 export async function describeUnchecked(old: Kafka, removed: readonly Range[], topics: Truncations): Promise<string[]> {
   const lines: string[] = []
-  if (removed.length > 0 && (await isAllowedOnCluster(old.engine, AclOperation.DESCRIBE)) === false)
+  if (removed.length > 0 && (await isAllowedOnCluster(old.engine, AclOperation.DESCRIBE)) === false) {
     lines.push(
       'groups that you may not describe are not rewound, and may skip records. You need DESCRIBE on the cluster to list all groups',
     )
+  }
   if (topics.size === 0) return lines
   const { transactions } = old.admin()
   const { succeeded, failed } = await partial(transactions.producers([...topics.keys()]))
@@ -124,8 +126,9 @@ export async function findAbortedBatches(current: Kafka, old: Kafka, removed: re
     const from = Math.max(await offsetOf(old, 'start'), Math.min(stoppedAt, ...starts.values()))
     for await (const batch of batchesOf(old.engine, { ...at, from, to: stoppedAt })) {
       const baseOffset = batchBaseOffset(batch, 0)
-      if (baseOffset >= (starts.get(batchProducerId(batch, 0)) ?? Infinity))
+      if (baseOffset >= (starts.get(batchProducerId(batch, 0)) ?? Infinity)) {
         batches.push({ ...at, from: baseOffset, to: batchNextOffset(batch, 0) })
+      }
     }
   }
   return batches

@@ -53,10 +53,13 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
       topicState.linkId === stored.links.get(name)!.id && topicState.writableTopicId === ids.get(topic),
   )
   const source = stopped[0]?.[1].sourceClusterId ?? oldCluster.clusterId
-  if (source !== oldCluster.clusterId)
+  if (source !== oldCluster.clusterId) {
     throw invalid(`the old source is the cluster ${source}, and not ${oldCluster.clusterId}`)
+  }
   const found = await partial(old.topics.describe(stopped.map(([topic]) => topic)))
-  for (const error of found.failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  for (const error of found.failed.values()) {
+    if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  }
   const topicStates = new Map<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>()
   for (const { name: topic, id, partitions } of found.succeeded) {
     const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.topicStates.get(topic)!

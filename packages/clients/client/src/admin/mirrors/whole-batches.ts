@@ -10,7 +10,8 @@ export function wholeBatches(records: Buffer): Buffer {
     size = nextBatch(records, end)
   }
   if (end === 0 && size === CORRUPT_BATCH) throw new Error('the source has sent a damaged batch')
-  if (end === 0 && size > 0)
+  if (end === 0 && size > 0) {
     throw new Error('the source has messages in the format from before Kafka 0.11. Use MirrorMaker for this topic')
+  }
   return records.subarray(0, end)
 }

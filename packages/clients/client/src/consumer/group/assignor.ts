@@ -59,8 +59,9 @@ export interface PartitionAssignor {
 /** Sorts members like Kafka's assignors: first static members by instance id, then the others by member id. */
 export function sortMembers(members: readonly GroupMemberInfo[]): GroupMemberInfo[] {
   return [...members].sort((a, b) => {
-    if (a.groupInstanceId !== null && b.groupInstanceId !== null)
+    if (a.groupInstanceId !== null && b.groupInstanceId !== null) {
       return compareStrings(a.groupInstanceId, b.groupInstanceId)
+    }
     if (a.groupInstanceId !== null) return -1
     return b.groupInstanceId === null ? compareStrings(a.memberId, b.memberId) : 1
   })

@@ -75,8 +75,9 @@ describe('assignors', () => {
         if (assignor.cooperative === true) {
           for (const [id, list] of before) {
             if (!ids.includes(id)) continue
-            for (const { topic, partition } of list)
+            for (const { topic, partition } of list) {
               expect([undefined, id]).toContain(owners.get(`${topic}${partition}`))
+            }
           }
         }
         const sizes = [...shares.values()].map(({ length }) => length)

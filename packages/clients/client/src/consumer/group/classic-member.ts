@@ -109,8 +109,9 @@ export class ClassicMember implements Membership, RebalanceHandler {
     this.#notifyAssignor(userData)
     // KafkaJS gives each member partitions of all topics, also of those that the member has not subscribed to.
     const assigned = partitions.filter(({ topic }) => this.#topics.includes(topic))
-    if (assigned.length < partitions.length)
+    if (assigned.length < partitions.length) {
       this.#assignee.unsubscribed?.([...new Set(partitions.map(({ topic }) => topic))], this.#topics)
+    }
     const { owned } = this.#assignee
     const target = new Set(assigned.map(({ topic, partition }) => keyOf(topic, partition)))
     const ownedKeys = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
@@ -141,7 +142,8 @@ export class ClassicMember implements Membership, RebalanceHandler {
     const assignor = this.#assignors.find(({ name }) => name === this.identity.assignor)
     const time = requireSync('onAssignment', assignor?.onAssignment?.(userData)) ?? null
     this.#followUpRebalance?.cancel()
-    if (time !== null)
+    if (time !== null) {
       this.#followUpRebalance = clock.schedule(Math.max(0, time - clock.now()), () => this.#rebalancer.rejoin())
+    }
   }
 }

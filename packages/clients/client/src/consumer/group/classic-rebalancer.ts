@@ -281,10 +281,12 @@ export class ClassicRebalancer {
         isRetriable = true
       }
       if (this.#hasLeft || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) return 'again'
-      if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.ILLEGAL_GENERATION)
+      if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.ILLEGAL_GENERATION) {
         return 'as a new member'
-      if (!isRetriable && !errorInfo(errorCode).retriable)
+      }
+      if (!isRetriable && !errorInfo(errorCode).retriable) {
         throw this.#toError(errorCode, type.name.replace(/Request$/, ''))
+      }
       this.isStable = false
       this.#engine.forget(to, errorCode)
       await this.#pause(backoffMs(retries, RETRY_MS, MAX_RETRY_MS))

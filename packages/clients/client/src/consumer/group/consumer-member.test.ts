@@ -122,8 +122,9 @@ describe('a member with the protocol of KIP-848', () => {
           lost: (partitions) => drop([...partitions]),
           assigned: async (partitions) => {
             for (const one of partitions) {
-              if (holders.has(one.partition))
+              if (holders.has(one.partition)) {
                 failures.push(`${one.partition}: ${name} and ${holders.get(one.partition)}`)
+              }
               holders.set(one.partition, name)
               owned.push(one)
             }

@@ -82,7 +82,9 @@ function fetchError(response: OffsetFetchResponse): number {
   const { errorCode, topics } = groupOf(response)
   if (errorCode !== ErrorCode.NONE) return errorCode
   for (const { partitions } of topics) {
-    for (const one of partitions) if (one.errorCode !== ErrorCode.NONE) return one.errorCode
+    for (const one of partitions) {
+      if (one.errorCode !== ErrorCode.NONE) return one.errorCode
+    }
   }
   return ErrorCode.NONE
 }

@@ -141,8 +141,9 @@ export class GroupSession implements Assignee {
   #suspendUnsubscribed(): void {
     if (this.#subscriptionVersion === 0 || this.#joined === null) return
     const subscribed = new Set(this.#topics)
-    for (const partition of this.#fetcher.partitions.values())
+    for (const partition of this.#fetcher.partitions.values()) {
       partition.setUnsubscribed(!subscribed.has(partition.topic))
+    }
     this.#fetcher.wake()
     this.#feed.wake()
   }
@@ -248,8 +249,9 @@ export class GroupSession implements Assignee {
   async read(partitions: readonly TopicPartition[], ready: () => unknown = () => {}): Promise<void> {
     const former = this.#starts.takeLost(partitions)
     const { sessionTimeoutMs, rebalanceTimeoutMs } = this.#settings
-    if (former.size > 0)
+    if (former.size > 0) {
       await this.#feed.settle([...former.values()], Math.min(sessionTimeoutMs, rebalanceTimeoutMs / 2))
+    }
     const committed = await this.#fetchStartOffsets(partitions)
     const added = partitions.map((topicPartition, i) => {
       const assigned = this.#starts.open(
@@ -292,8 +294,9 @@ export class GroupSession implements Assignee {
     // The remaining time is for the commit and for the application.
     const timedOut = await this.#feed.settle(removed, this.#hasDrained ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
     if (timedOut) this.#log('warn', 'records are still being processed, and another member will process them again')
-    if (this.#settings.autoCommit && !this.#hasAbandonedCommit)
+    if (this.#settings.autoCommit && !this.#hasAbandonedCommit) {
       await this.#commitProcessed(removed).catch((error: unknown) => this.#logCommitFailure(error))
+    }
     await this.#awaitCallback(this.#settings.hooks.onPartitionsRevoked?.(partitions))
     this.#remove(removed, this.identity)
   }
@@ -320,8 +323,9 @@ export class GroupSession implements Assignee {
   async #drop(partitions: readonly TopicPartition[], identity: ConsumerGroupMetadata): Promise<void> {
     const removed = this.#findAssigned(partitions)
     // Without `autoCommit`, a processed record is not final: it may be part of a transaction that is now aborted.
-    if (this.#settings.autoCommit)
+    if (this.#settings.autoCommit) {
       this.#starts.rememberLost(removed, this.#settings.maxPollIntervalMs + SETTLE_TIMEOUT_MS)
+    }
     this.#remove(removed, identity)
     if (partitions.length > 0) await this.#awaitCallback(this.#settings.hooks.onPartitionsLost?.(partitions))
   }
@@ -348,12 +352,13 @@ export class GroupSession implements Assignee {
       this.#membership instanceof ConsumerMember &&
       !this.#closed
     ) {
-      if (refusesTopology)
+      if (refusesTopology) {
         this.#log(
           'warn',
           'the streams group refuses this topology, so the application uses a classic group',
           error.message,
         )
+      }
       this.#start(false)
       return
     }
@@ -386,8 +391,9 @@ export class GroupSession implements Assignee {
     }))
     const ids = due.map(({ topicId }) => topicId)
     await this.#commit(offsets, COMMIT_TIMEOUT_MS)
-    for (const [i, partition] of due.entries())
+    for (const [i, partition] of due.entries()) {
       if (partition.topicId === ids[i]) partition.committed = offsets[i]!.offset
+    }
   }
 
   /**

@@ -64,10 +64,13 @@ export class GroupStarts {
     assigned.committed = committed?.offset ?? -1
     // Nobody has committed since this member lost the partition, so it continues after what it has processed. Otherwise
     // a record that always outlasts the session would be delivered forever.
-    if (former?.topicId === assigned.topicId && former.committed === assigned.committed && former.processed >= 0)
+    if (former?.topicId === assigned.topicId && former.committed === assigned.committed && former.processed >= 0) {
       assigned.seek(former.processed, former.processedEpoch)
-    else if (committed !== null) assigned.seek(committed.offset, committed.leaderEpoch)
-    else if (this.#isNew(assigned) && resetOf(this.#settings, topic) === 'latest') assigned.seek('earliest')
+    } else if (committed !== null) {
+      assigned.seek(committed.offset, committed.leaderEpoch)
+    } else if (this.#isNew(assigned) && resetOf(this.#settings, topic) === 'latest') {
+      assigned.seek('earliest')
+    }
     return assigned
   }
 

@@ -102,8 +102,9 @@ export interface GroupSettings {
 export function groupSettingsOf(options: GroupOptions): GroupSettings | null {
   const { groupId } = options
   if (groupId === undefined) return null
-  if (groupId === '')
+  if (groupId === '') {
     throw new KafkaError('INVALID_ARGUMENT', '`groupId` is empty. Give the group a name, or leave it out.')
+  }
   return {
     groupId,
     protocol: options.groupProtocol ?? (options.partitionAssignors === undefined ? 'auto' : 'classic'),

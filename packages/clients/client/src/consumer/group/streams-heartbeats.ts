@@ -157,8 +157,9 @@ export class StreamsHeartbeats implements Heartbeats {
     )
     // A topic may have fewer partitions than the task's other topics, or the metadata may be stale.
     const unknownPartitions = candidates.filter(({ topic, partition }) => partition >= countOf(topic))
-    if (unknownPartitions.length > 0)
+    if (unknownPartitions.length > 0) {
       await this.#engine.refresh([...new Set(unknownPartitions.map(({ topic }) => topic))])
+    }
     return candidates.filter(({ topic, partition }) => partition < countOf(topic))
   }
 }

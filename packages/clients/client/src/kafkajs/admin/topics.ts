@@ -146,8 +146,9 @@ export async function deleteTopicRecords(
   const { succeeded: starts } = await partial(new Offsets(engine).list(before, 'start'))
   for (const { partition, offset } of partitions) {
     const start = starts.find((one) => one.partition === partition)?.offset ?? 0
-    if (Number(offset) !== LATEST_OFFSET && Number(offset) < start)
+    if (Number(offset) !== LATEST_OFFSET && Number(offset) < start) {
       logger.warn(ALREADY_DELETED, { topic, partition, offset })
+    }
   }
   try {
     await new Topics(engine).deleteRecords(before)

@@ -34,8 +34,9 @@ async function setUp(topic: string, count: number) {
   await consumer.subscribe({ topic })
   const commits: { partition: number; offset: number }[] = []
   consumer.on(consumer.events.COMMIT_OFFSETS, ({ payload }) => {
-    for (const { partition, offset } of payload.topics[0]!.partitions)
+    for (const { partition, offset } of payload.topics[0]!.partitions) {
       commits.push({ partition: Number(partition), offset: Number(offset) })
+    }
   })
   return { admin, consumer, commits, createTopic }
 }

@@ -71,8 +71,9 @@ export class Handler {
     const startedAt = this.#context.clock.now()
     this.#context.emit('START_BATCH_PROCESS', event)
     try {
-      if (this.#config.eachMessage) await this.#eachMessage(batch, track)
-      else {
+      if (this.#config.eachMessage) {
+        await this.#eachMessage(batch, track)
+      } else {
         const span = this.#context.spans.processBatch(records)
         await (span === null ? this.#eachBatch(batch, track) : span.around(() => this.#eachBatch(batch, track)))
       }
@@ -87,8 +88,9 @@ export class Handler {
     }
     this.#context.emit('END_BATCH_PROCESS', { ...event, duration: this.#context.clock.now() - startedAt })
     const last = records.at(-1)!.offset
-    if (!batch.isInvalidated && batch.resolvedOffset === last && batch.from.position > last + 1)
+    if (!batch.isInvalidated && batch.resolvedOffset === last && batch.from.position > last + 1) {
       reportSkipped(batch.from, last + 1, (name, payload) => this.#context.emit(name, payload))
+    }
     if (this.#config.autoCommit === false) return
     if (this.#context.hasWaitingBatch()) this.#commitInBackground(track)
     else await this.#commit()

@@ -72,7 +72,9 @@ export class Progress {
   }
 
   uncommitted(): PartitionProgress[] {
-    for (const track of this.#changed) if (!isUncommitted(track)) this.#changed.delete(track)
+    for (const track of this.#changed) {
+      if (!isUncommitted(track)) this.#changed.delete(track)
+    }
     return [...this.#changed]
   }
 

@@ -164,8 +164,9 @@ export class Session {
 
   /** A handler that has outlived its consumer must not overwrite the offsets of a restarted one. */
   #assertNotReplaced(consumer: EngineConsumer): void {
-    if (consumer !== this.#consumer && consumer !== this.#stoppingConsumer)
+    if (consumer !== this.#consumer && consumer !== this.#stoppingConsumer) {
       throw new KafkaJSNonRetriableError('Cannot commit offsets, because the consumer has stopped')
+    }
   }
 
   readonly #onTransactionCommitted = (groupId: string, offsets: readonly OffsetToCommit[]): void => {
@@ -208,8 +209,9 @@ export class Session {
       this.#emit('CONNECT')
     }
     if (apiKey === ApiKey.Fetch) this.#fetchEvents?.ended(address, durationMs)
-    if (apiKey === ApiKey.Heartbeat && this.#consumer !== null)
+    if (apiKey === ApiKey.Heartbeat && this.#consumer !== null) {
       this.#emit('HEARTBEAT', this.#memberFields(this.#consumer))
+    }
   }
 
   handleResponse(apiKey: number, response: unknown): void {

@@ -39,10 +39,12 @@ it('describes exactly the functions that `show functions` lists', () => {
 })
 
 it('parses every function name, and still describes a source called "function"', () => {
-  for (const { name } of listedFunctions)
+  for (const { name } of listedFunctions) {
     expect(parse(`describe function ${name};`)).toMatchObject({ type: 'describe function', name: { text: name } })
-  for (const text of ['describe function', 'describe function;', 'describe function extended'])
+  }
+  for (const text of ['describe function', 'describe function;', 'describe function extended']) {
     expect(parse(text)).toMatchObject({ type: 'describe', name: { text: 'function' } })
+  }
 })
 
 describe.each(ENTRIES)('%s', (name, { signatures, example }) => {

@@ -29,7 +29,9 @@ function commonProtocols(members: readonly ClassicMember[]): Set<string> {
     }
   }
   const common = new Set<string>()
-  for (const [name, count] of counts) if (count === members.length) common.add(name)
+  for (const [name, count] of counts) {
+    if (count === members.length) common.add(name)
+  }
   return common
 }
 

@@ -43,8 +43,9 @@ export function prepareRebalance(scope: ClassicScope, group: ClassicGroup, now: 
  * delay.
  */
 export function maybeCompleteJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
-  if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.hasAllJoined)
+  if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.hasAllJoined) {
     return EMPTY_OUTCOME
+  }
   return completeJoin(scope, group, now)
 }
 

@@ -21,7 +21,9 @@ export type Assignor = (
 const uniform: Assignor = (members, partitions) => {
   const owners = new Map<PartitionKey, number>()
   for (const [i, { owned, topics }] of members.entries()) {
-    for (const key of owned) if (topics.has(topicOf(key))) owners.set(key, i)
+    for (const key of owned) {
+      if (topics.has(topicOf(key))) owners.set(key, i)
+    }
   }
   const keys: PartitionKey[] = []
   const items = [...partitions].flatMap(([topicId, count]) => {

@@ -18,8 +18,9 @@ export function checkHeartbeat(request: ConsumerGroupHeartbeatRequest, assignors
     memberEpoch >= LEAVE_GROUP_STATIC_MEMBER_EPOCH,
     `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`,
   )
-  if (memberEpoch > 0 || memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH)
+  if (memberEpoch > 0 || memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     requireValid(!isBlank(memberId), "MemberId can't be empty.")
+  }
   if (memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) requireValid(instanceId !== null, "InstanceId can't be null.")
   if (memberEpoch === 0) {
     requireValid(request.rebalanceTimeoutMs !== -1, 'RebalanceTimeoutMs must be provided in first request.')

@@ -32,10 +32,15 @@ describe('a consumer group', () => {
         } else if (dice < 0.05) {
           member.leave()
           members.splice(members.indexOf(member), 1)
-        } else if (dice < 0.07) world.topics.set('u', 4 + random.below(3))
-        else if (dice < 0.09) world.reload()
-        else if (dice < 0.5) member.beat(random.float() < 0.1)
-        else member.follow()
+        } else if (dice < 0.07) {
+          world.topics.set('u', 4 + random.below(3))
+        } else if (dice < 0.09) {
+          world.reload()
+        } else if (dice < 0.5) {
+          member.beat(random.float() < 0.1)
+        } else {
+          member.follow()
+        }
         if (random.float() < 0.2) world.advance(random.below(1500))
         const owned = members.flatMap((one) => [...one.owned])
         expect(new Set(owned).size, `seed ${seed}, step ${step}`).toBe(owned.length)

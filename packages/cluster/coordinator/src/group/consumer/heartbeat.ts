@@ -54,8 +54,9 @@ export function heartbeat(
     { ...found, groupId, member, hasChanged, hasTopicChanges, owned, describable },
     now,
   )
-  if (assignment !== found.assignment)
+  if (assignment !== found.assignment) {
     scheduleRebalanceTimeout(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
+  }
   scheduleSessionTimeout(scope, groupId, memberId, member)
 
   const { heartbeatIntervalMs } = scope.config.consumer.settings(groupId)
@@ -90,8 +91,9 @@ function findMember(
   const memberId = request.memberId === '' ? generateMemberId('', scope.random).slice(1) : request.memberId
   const staticMemberId = instanceId === null ? null : group.staticMember(instanceId)
   if (memberEpoch === 0) {
-    if (staticMemberId !== null && staticMemberId !== memberId)
+    if (staticMemberId !== null && staticMemberId !== memberId) {
       return { memberId, ...replaceStaticMember(group, groupId, staticMemberId, instanceId!) }
+    }
     const metadata = group.members.get(memberId) ?? null
     return { memberId, metadata, assignment: group.assignments.get(memberId) ?? NEW_MEMBER, replaces: null }
   }

@@ -25,8 +25,9 @@ export function leave(
   const { groupId, memberId, memberEpoch, instanceId } = request
   requireMember(group, groupId, memberId, instanceId)
   const response = createConsumerGroupHeartbeatResponse({ memberId, memberEpoch })
-  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
+  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     return { records: removeMembers(scope, groupId, group, [memberId], now), response }
+  }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   // The member will rejoin with epoch 0, so reset the assignment epochs of its partitions to 0.
   const assigned = new Map([...assignment.assigned.keys()].map((partition) => [partition, 0]))

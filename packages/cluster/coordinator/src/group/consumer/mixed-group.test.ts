@@ -14,8 +14,9 @@ function run(world: ShardWorld, members: readonly (Member | ClassicMember)[], se
   for (let i = 0; i < 2 * seconds; i++) {
     world.advance(500)
     for (const member of members) {
-      if (member instanceof ClassicMember) member.act()
-      else {
+      if (member instanceof ClassicMember) {
+        member.act()
+      } else {
         member.beat()
         member.follow()
       }
@@ -80,9 +81,13 @@ describe.each([
         } else if (dice < 0.04) {
           member.leave()
           members.splice(members.indexOf(member), 1)
-        } else if (member instanceof ClassicMember) member.act()
-        else if (dice < 0.5) member.beat()
-        else member.follow()
+        } else if (member instanceof ClassicMember) {
+          member.act()
+        } else if (dice < 0.5) {
+          member.beat()
+        } else {
+          member.follow()
+        }
         if (random.float() < 0.3) world.advance(random.below(1000))
         const all = members.flatMap((one) => [...one.owned])
         expect(new Set(all).size, `seed ${seed}, step ${step}`).toBe(all.length)

@@ -33,9 +33,12 @@ export function resolvePatterns(
     const allowed = describable(matching)
     const names = matching.filter((name) => allowed.has(name))
     patterns.set(pattern, names)
-    if (before?.topics.join() !== names.join())
+    if (before?.topics.join() !== names.join()) {
       records.push(patternRecord(groupId, pattern, names, topics.version, now))
+    }
   }
-  for (const pattern of group.patterns.keys()) if (!used.has(pattern)) records.push(patternTombstone(groupId, pattern))
+  for (const pattern of group.patterns.keys()) {
+    if (!used.has(pattern)) records.push(patternTombstone(groupId, pattern))
+  }
   return { patterns, records, isComplete }
 }

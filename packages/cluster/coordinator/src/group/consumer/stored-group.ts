@@ -89,18 +89,24 @@ export class StoredConsumerGroup extends StoredGroup<
   tombstones(groupId: string): ConsumerRecord[] {
     const deleted = { version: 0, value: null }
     const records: ConsumerRecord[] = []
-    for (const memberId of this.assignments.keys())
+    for (const memberId of this.assignments.keys()) {
       records.push({ type: 'ConsumerGroupCurrentMemberAssignment', key: { groupId, memberId }, ...deleted })
-    for (const memberId of this.targets.keys())
+    }
+    for (const memberId of this.targets.keys()) {
       records.push({ type: 'ConsumerGroupTargetAssignmentMember', key: { groupId, memberId }, ...deleted })
-    if (this.targetRecord.value !== null)
+    }
+    if (this.targetRecord.value !== null) {
       records.push({ type: 'ConsumerGroupTargetAssignmentMetadata', key: { groupId }, ...deleted })
-    for (const memberId of this.members.keys())
+    }
+    for (const memberId of this.members.keys()) {
       records.push({ type: 'ConsumerGroupMemberMetadata', key: { groupId, memberId }, ...deleted })
-    for (const regularExpression of this.patterns.keys())
+    }
+    for (const regularExpression of this.patterns.keys()) {
       records.push({ type: 'ConsumerGroupRegularExpression', key: { groupId, regularExpression }, ...deleted })
-    if (this.#hasPartitionMetadata.value)
+    }
+    if (this.#hasPartitionMetadata.value) {
       records.push({ type: 'ConsumerGroupPartitionMetadata', key: { groupId }, ...deleted })
+    }
     if (this.groupRecord.value !== null) records.push({ type: 'ConsumerGroupMetadata', key: { groupId }, ...deleted })
     return records
   }

@@ -28,8 +28,9 @@ export function assignShares(
     })),
     members.length,
   )
-  for (const [i, assignee] of assignees.entries())
+  for (const [i, assignee] of assignees.entries()) {
     if (assignee >= 0) result.get(members[assignee]!.memberId)!.add(partitions[i]!)
+  }
 
   const idle = members.filter(({ memberId }) => result.get(memberId)!.size === 0)
   const taken = assignBalanced(

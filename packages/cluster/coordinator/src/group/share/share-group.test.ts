@@ -74,16 +74,23 @@ it('finds a good assignment after any changes', () => {
       if (choice < 12 && members.length < 8) {
         const topics = TOPICS.slice(random.below(2), 1 + random.below(2) + 1)
         members.push(new Member(`m${names++}`, topics))
-      } else if (choice < 70) anyMember()?.beat(world, random.below(10) === 0)
-      else if (choice < 75) {
+      } else if (choice < 70) {
+        anyMember()?.beat(world, random.below(10) === 0)
+      } else if (choice < 75) {
         const gone = anyMember()
         members = members.filter((member) => member !== gone)
         if (gone !== undefined && random.below(2) === 0) beat(world, { memberId: gone.id, memberEpoch: -1 })
-      } else if (choice < 78) world.topics.set(TOPICS[random.below(2)]!, 1 + random.below(9))
-      else if (choice < 90) world.advance(random.below(5_000))
-      else if (choice < 94) world.autoCommit = !world.autoCommit
-      else if (choice < 97) world.fail(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-      else world.reload()
+      } else if (choice < 78) {
+        world.topics.set(TOPICS[random.below(2)]!, 1 + random.below(9))
+      } else if (choice < 90) {
+        world.advance(random.below(5_000))
+      } else if (choice < 94) {
+        world.autoCommit = !world.autoCommit
+      } else if (choice < 97) {
+        world.fail(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+      } else {
+        world.reload()
+      }
     }
     world.autoCommit = true
     // Members that have stopped lose their sessions.

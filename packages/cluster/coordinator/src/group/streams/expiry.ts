@@ -68,8 +68,9 @@ export function leave(
   requireMember(group, groupId, memberId, instanceId)
   if (shutdownApplication) softStateOf(scope, groupId).shutdownRequestedBy ??= memberId
   const response = createStreamsGroupHeartbeatResponse({ memberId, memberEpoch, status: [] })
-  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
+  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     return { records: removeMember(scope, groupId, group, memberId), response }
+  }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   // The member will rejoin with epoch 0, so reset the assignment epochs of its tasks to 0.
   const assigned = perKind((kind) => new Map([...assignment.assigned[kind].keys()].map((task) => [task, 0])))

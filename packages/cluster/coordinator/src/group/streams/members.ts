@@ -36,8 +36,9 @@ export function findMember(
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   if (memberEpoch === 0) {
     const staticMemberId = instanceId === null ? null : group.staticMember(instanceId)
-    if (staticMemberId !== null && staticMemberId !== memberId)
+    if (staticMemberId !== null && staticMemberId !== memberId) {
       return replaceStaticMember(group, memberId, staticMemberId, instanceId!)
+    }
     const metadata = group.members.get(memberId) ?? null
     if (metadata === null && group.members.size >= maxSize) {
       throw new GroupError(

@@ -74,14 +74,18 @@ export class StoredStreamsGroup extends StoredGroup<
   tombstones(groupId: string): StreamsRecord[] {
     const deleted = { version: 0, value: null }
     const records: StreamsRecord[] = []
-    for (const memberId of this.assignments.keys())
+    for (const memberId of this.assignments.keys()) {
       records.push({ type: 'StreamsGroupCurrentMemberAssignment', key: { groupId, memberId }, ...deleted })
-    for (const memberId of this.targets.keys())
+    }
+    for (const memberId of this.targets.keys()) {
       records.push({ type: 'StreamsGroupTargetAssignmentMember', key: { groupId, memberId }, ...deleted })
-    if (this.targetRecord.value !== null)
+    }
+    if (this.targetRecord.value !== null) {
       records.push({ type: 'StreamsGroupTargetAssignmentMetadata', key: { groupId }, ...deleted })
-    for (const memberId of this.members.keys())
+    }
+    for (const memberId of this.members.keys()) {
       records.push({ type: 'StreamsGroupMemberMetadata', key: { groupId, memberId }, ...deleted })
+    }
     if (this.groupRecord.value !== null) records.push({ type: 'StreamsGroupMetadata', key: { groupId }, ...deleted })
     if (this.#topology.value !== null) records.push({ type: 'StreamsGroupTopology', key: { groupId }, ...deleted })
     return records

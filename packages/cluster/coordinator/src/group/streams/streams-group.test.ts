@@ -67,9 +67,13 @@ describe('a streams group', () => {
         } else if (dice < 0.05) {
           member.leave()
           members = members.filter((one) => one !== member)
-        } else if (dice < 0.09) world.reload()
-        else if (dice < 0.5) member.beat(random.float() < 0.1)
-        else member.follow()
+        } else if (dice < 0.09) {
+          world.reload()
+        } else if (dice < 0.5) {
+          member.beat(random.float() < 0.1)
+        } else {
+          member.follow()
+        }
         if (random.float() < 0.2) world.advance(random.below(1500))
         checkOwners(members, `seed ${seed}, step ${step}`)
       }

@@ -41,8 +41,9 @@ export class BusyCluster {
       enabled: (level) => level === 'error',
       log: (level, message, fields) => {
         const cause = fields?.['error']
-        if (level === 'error')
+        if (level === 'error') {
           this.errors.push(`${message}: ${cause instanceof Error ? cause.message : JSON.stringify(fields)}`)
+        }
       },
       child: () => logger,
     }
@@ -123,8 +124,9 @@ export class BusyCluster {
     if (/Txn|Transactions|Producers/.test(api)) return await this.#openTransaction(values)
     if (/(Renew|Expire)DelegationToken/.test(api)) return exists ? { hmac: (await admin.tokens.create()).hmac } : {}
     if (/^(ShareFetch|ShareAcknowledge)$/.test(api)) return await this.#shareSession(api, values)
-    if (/^(Consumer|Share|Streams)GroupHeartbeat$/.test(api) && !exists)
+    if (/^(Consumer|Share|Streams)GroupHeartbeat$/.test(api) && !exists) {
       return { ...JOIN, groupId: fresh, memberId: fresh }
+    }
     if (/^(Heartbeat|SyncGroup|LeaveGroup)$/.test(api) && !exists) return await this.#join(fresh)
     if (QUORUM.test(api) || (api === 'Fetch' && !exists)) return { ...BY_API[api], ...(await this.#quorum()) }
     if (/^(AlterPartition|BrokerHeartbeat|AllocateProducerIds|AssignReplicasToDirs)$/.test(api)) return this.#leader()

@@ -75,13 +75,15 @@ it.each(['broker', 'controller'] as const)(
           }
           for (const error of busy.errors.splice(0)) faults.add(`${name} ${version}: ${error}`)
         }
-        if (outcomes.flat().includes(ErrorCode.UNKNOWN_SERVER_ERROR))
+        if (outcomes.flat().includes(ErrorCode.UNKNOWN_SERVER_ERROR)) {
           faults.add(`${name} ${version}: UNKNOWN_SERVER_ERROR`)
-        if (outcomes.every((codes) => codes.length > 0))
+        }
+        if (outcomes.every((codes) => codes.length > 0)) {
           refused.set(
             name,
             `${name} ${version}: ${[...new Set(outcomes.flat())].map((code) => errorInfo(code).name).join()}`,
           )
+        }
       }
     }
     expect.soft([...faults]).toEqual([])

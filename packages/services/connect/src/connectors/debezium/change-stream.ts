@@ -43,8 +43,9 @@ export class ChangeStream {
     this.#moveTo(start)
     for await (const batch of batches) {
       if (batch.length > 0) yield this.#records(batch)
-      if (await this.#snapshots.advance(database))
+      if (await this.#snapshots.advance(database)) {
         yield [{ source: this.#source, offset: this.#moveTo(this.#position) }]
+      }
       yield* this.#heartbeat(database)
     }
   }

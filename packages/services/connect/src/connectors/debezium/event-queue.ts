@@ -55,8 +55,11 @@ export class EventQueue<T> {
           this.#isBusy = true
           yield messages
           this.#isBusy = false
-        } else if (this.#error !== null) throw this.#error
-        else if (!(await this.#waitForMessage())) yield []
+        } else if (this.#error !== null) {
+          throw this.#error
+        } else if (!(await this.#waitForMessage())) {
+          yield []
+        }
       }
     } finally {
       signal.removeEventListener('abort', stop)

@@ -53,8 +53,9 @@ export function temporalType(
   const integerType = (bits: 32 | 64, unit: string, count: (us: bigint) => bigint): ColumnType =>
     logicalType(`int${bits}`, `io.debezium.time.${unit}${title}`, (us) => integerOf(count(us), bits))
   const millis = (us: bigint): bigint => floorDiv(us, 1000n)
-  if (mode === 'connect')
+  if (mode === 'connect') {
     return logicalType(kind === 'timestamp' ? 'int64' : 'int32', LogicalType[kind], (us) => dateOf(millis(us)))
+  }
   if (mode === 'isostring') return logicalType('string', `io.debezium.time.Iso${title}`, (us) => `${isoOf(kind, us)}Z`)
   if (kind === 'date') return integerType(32, '', (us) => floorDiv(us, DAY_US))
   if (mode === 'nanoseconds') return integerType(64, 'Nano', (us) => us * 1000n)

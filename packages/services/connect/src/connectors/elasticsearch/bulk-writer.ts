@@ -71,8 +71,9 @@ export class BulkWriter {
     if (conflicts.length === 0) return []
     let docs = await this.#read(conflicts.map(({ operation }) => operation.target))
     // An alias of several indices cannot be read by id. It is tried first, because it may carry routing or permissions.
-    if (docs.some(({ error }) => error !== undefined))
+    if (docs.some(({ error }) => error !== undefined)) {
       docs = await this.#read(conflicts.map(({ operation, index }) => ({ ...operation.target, _index: index })))
+    }
     return conflicts.flatMap(({ operation }, at) => {
       const { target, source } = operation
       const { _source: stored, error } = docs[at]!

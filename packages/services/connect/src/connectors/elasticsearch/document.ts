@@ -45,8 +45,9 @@ export function operationOf(config: SearchConfig, record: SinkRecord): Operation
     if (behavior === 'FAIL') throw new DataError('the record has no value. See behavior.on.null.values')
   }
   const target = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
-  if (target._id === '' || Buffer.byteLength(target._id) > MAX_ID_BYTES)
+  if (target._id === '' || Buffer.byteLength(target._id) > MAX_ID_BYTES) {
     throw new DataError(`the id of a document must have 1 to ${MAX_ID_BYTES} bytes`)
+  }
   // Updates cannot have external versions, so the version of an upserted document is unrelated to any offset.
   const isUpsert = config['write.method'].toUpperCase() === 'UPSERT'
   const version = ignoresKey || isUpsert ? null : versionOf(config, record)

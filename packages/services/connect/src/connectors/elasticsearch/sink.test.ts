@@ -86,8 +86,9 @@ it('recognizes a replayed document behind a rollover alias', async () => {
     { errors: true, items: [{ create: conflict }] },
     { docs: [{ error: { reason: 'alias [orders] has more than one index associated with it' } }] },
     { docs: [{ _source: { a: 1 } }] },
-  ])
+  ]) {
     request.mockResolvedValueOnce({ status: 200, body })
+  }
   const writer = new BulkWriter({ request } as unknown as SearchClient, { onMalformed: async () => {} })
   await writer.write([operationOf(config, record(1, { a: 1 }))!])
   expect(request).toHaveBeenLastCalledWith('POST', '/_mget', '{"docs":[{"_index":"orders-2","_id":"Orders+0+1"}]}')

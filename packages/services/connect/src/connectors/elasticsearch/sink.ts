@@ -35,8 +35,9 @@ export const elasticsearchSink: Connector = sinkConnector({
         const body = isTyped ? JSON.stringify({ mappings: mappingOf(valueSchema) }) : null
         const response = await client.request('PUT', path, body)
         // Another task may have created it meanwhile.
-        if (!JSON.stringify(response.body).includes('resource_already_exists'))
+        if (!JSON.stringify(response.body).includes('resource_already_exists')) {
           requireSuccess(response, `the index for ${topic}`)
+        }
       }
       preparedTopics.add(topic)
     }

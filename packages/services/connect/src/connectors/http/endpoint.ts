@@ -57,8 +57,9 @@ export class Endpoint {
     const { headers, body } = formats[this.#config['http.format']]!(records, this.#config)
     const secret = this.#config['http.webhook.secret']
     for (let retriesLeft = this.#config['max.retries']; ; ) {
-      while (performance.now() < this.#busyUntil && !signal.aborted)
+      while (performance.now() < this.#busyUntil && !signal.aborted) {
         await pause(this.#busyUntil - performance.now(), signal)
+      }
       signal.throwIfAborted()
       this.#context.throwIfStale?.()
       const signature = secret === null ? {} : signatureHeaders(secret, records, body, Date.now())
@@ -81,8 +82,9 @@ export class Endpoint {
     const response = await this.#fetch(await this.#signForAws(headers, body), body, signal)
     const { status } = response
     // Lambda responds with 200 even if the function threw.
-    if (response.headers.has('x-amz-function-error'))
+    if (response.headers.has('x-amz-function-error')) {
       throw new RecordRejectedError(`the function at ${host} has failed`)
+    }
     if (response.ok) return true
     const message = `${host} responded with ${status}`
     const retryAfter = response.headers.get('retry-after')
@@ -123,8 +125,9 @@ export class Endpoint {
     } catch (error) {
       // Network errors have a cause. Others, such as an invalid header, would fail again.
       const { cause } = error as { readonly cause?: NodeJS.ErrnoException }
-      if (cause instanceof Error)
+      if (cause instanceof Error) {
         throw new UnavailableError(`${this.#address.host} cannot be reached: ${cause.message || cause.code}`, { cause })
+      }
       if (!timeout.aborted) throw error
       const message = `${this.#address.host} did not respond within ${seconds} s (http.timeout)`
       throw this.#config['http.record.errors'].includes('timeout')

@@ -126,10 +126,13 @@ function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
   for (const { key: name, value } of record.headers) {
     if (value === null || (name !== 'content-type' && !name.startsWith('ce_'))) continue
     const text = utf8Of(bytesOf(null, value, config)!, `the header ${name}`)
-    if (name === 'content-type' || name === 'ce_datacontenttype') contentType = text
-    else if (/^ce_[a-z\d]+$/.test(name) && name !== 'ce_data') attributes.set(name.slice('ce_'.length), text)
-    else
+    if (name === 'content-type' || name === 'ce_datacontenttype') {
+      contentType = text
+    } else if (/^ce_[a-z\d]+$/.test(name) && name !== 'ce_data') {
+      attributes.set(name.slice('ce_'.length), text)
+    } else {
       throw new DataError(`the header ${name} is not a valid CloudEvents attribute: use lower-case letters and digits`)
+    }
   }
   if (!/^[ -~]+$/.test(contentType)) throw new DataError('the header content-type is not a media type')
   return { attributes, contentType, data }

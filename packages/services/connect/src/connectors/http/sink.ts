@@ -59,8 +59,9 @@ function open(context: SinkContext<typeof httpSinkConfig>): SinkTask {
     } catch (error) {
       if (!(error instanceof DataError)) throw error
       if (records.length === 1 && isTolerant) return await reject(records[0]!, error)
-      if (records.length === 1 || !(isTolerant || (error instanceof RecordRejectedError && error.isTooLarge)))
+      if (records.length === 1 || !(isTolerant || (error instanceof RecordRejectedError && error.isTooLarge))) {
         throw error
+      }
       const half = Math.ceil(records.length / 2)
       for (const part of [records.slice(0, half), records.slice(half)]) await deliver(part, !isTolerant, stop)
     }

@@ -62,9 +62,11 @@ export const httpSource: Connector = sourceConnector({
             offset: { offset, ...(previous !== null && { previous }) },
           }
         })
-        if (records.length > 0) warning = null
-        else if (isNewConnection && previous !== null)
+        if (records.length > 0) {
+          warning = null
+        } else if (isNewConnection && previous !== null) {
           warning = await checkForRestore(settings, previous, offset, signal)
+        }
         isNewConnection = false
         // Some servers also return the item with the offset of the request.
         yield settings['offset.field'] === ''
@@ -109,8 +111,9 @@ async function fetchItems(settings: Settings, offset: string, signal: AbortSigna
     .catch((error: unknown) => {
       throw new RetriableError(`${host} does not respond`, { cause: error })
     })
-  if (status >= 300)
+  if (status >= 300) {
     throw new (status >= 500 || status === 429 ? RetriableError : Error)(`${host} responded with ${status}`)
+  }
   if (body === '') return []
   const parsed = parseJson(body)
   const items = settings['items.field'] === '' ? parsed : fieldAt(parsed, settings['items.field'])
@@ -125,7 +128,8 @@ function fieldAt(json: unknown, path: string): unknown {
 
 function textAt(item: unknown, path: string): string {
   const found = fieldAt(item, path)
-  if (typeof found === 'object' && !(found instanceof Decimal))
+  if (typeof found === 'object' && !(found instanceof Decimal)) {
     throw new DataError(`the field ${path} must be a string or a number, and not ${kindOf(found)}`)
+  }
   return String(found as string | number | bigint)
 }

@@ -134,7 +134,9 @@ export class SchemaDraft {
       missing.delete(key)
     }
     // Only a record with a schema makes missing columns optional. In schemaless data, the omission may be a mistake.
-    if (schema !== null) for (const [key, column] of missing) columns.set(key, this.#makeOptional(column))
+    if (schema !== null) {
+      for (const [key, column] of missing) columns.set(key, this.#makeOptional(column))
+    }
     const after = [...columns.values()]
     return after.every((column, at) => column === before[at]) ? before : after
   }
@@ -186,8 +188,9 @@ function kindOf({ schema, value }: Sample): string | null {
     return `decimal(${MAX_DIGITS}, ${Math.max(scale, 0)})`
   }
   if (schema?.type === 'array') return 'list'
-  if (schema !== null)
+  if (schema !== null) {
     return LOGICAL_TYPES.get(schema.avroLogicalType ?? schema.name) ?? TYPES[schema.type] ?? schema.type
+  }
   if (typeof value === 'string' || typeof value === 'boolean') return typeof value
   if (typeof value === 'bigint' || Number.isSafeInteger(value)) return 'long'
   if (typeof value === 'number' || value instanceof Decimal) return 'double'

@@ -187,12 +187,14 @@ function commit(table: Stored, { requirements, updates }: Fields): Reply {
     } else if (action === 'set-snapshot-ref') {
       const ref = { type: 'branch', 'snapshot-id': update['snapshot-id'] as Long }
       table.refs = { ...table.refs, [update['ref-name'] as string]: ref }
-    } else if (action === 'set-properties') table.properties = { ...table.properties, ...(update['updates'] as Props) }
-    else if (action === 'add-schema') {
+    } else if (action === 'set-properties') {
+      table.properties = { ...table.properties, ...(update['updates'] as Props) }
+    } else if (action === 'add-schema') {
       table.schemas = [...table.schemas, update['schema'] as TableSchema]
       table['last-column-id'] = update['last-column-id'] as number
-    } else if (action === 'set-current-schema') table['current-schema-id'] = table.schemas.at(-1)!['schema-id']
-    else {
+    } else if (action === 'set-current-schema') {
+      table['current-schema-id'] = table.schemas.at(-1)!['schema-id']
+    } else {
       const ids = update['snapshot-ids'] as Long[]
       table.snapshots = table.snapshots.filter((one) => !ids.includes(one['snapshot-id']))
     }

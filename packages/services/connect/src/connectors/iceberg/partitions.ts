@@ -42,7 +42,9 @@ export function buildPartitionSpec(draft: TableSchema, partitionBy: string): [Ta
     if (leaf === undefined) throw new ConfigError(`the first records have no field ${column} for the partitions`)
     if (TEMPORAL_TRANSFORM.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
       schema = withTimestamp(schema, leaf.id)
-    } else transformOf(transform, leaf.type)
+    } else {
+      transformOf(transform, leaf.type)
+    }
     const suffix = transform === 'identity' ? '' : `_${transform.replace(/(ate)?\[.*/, '')}`
     return { 'source-id': leaf.id, 'field-id': FIRST_FIELD_ID + at, name: column + suffix, transform }
   })

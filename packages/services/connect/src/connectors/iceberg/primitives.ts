@@ -231,9 +231,11 @@ export function rangeOf(values: readonly (Value | null)[]): Range {
   let lower: Value | null = null
   let upper: Value | null = null
   for (const value of values) {
-    if (value === null) nulls++
-    else if (Number.isNaN(value)) nans++
-    else {
+    if (value === null) {
+      nulls++
+    } else if (Number.isNaN(value)) {
+      nans++
+    } else {
       if (lower === null || isBefore(value, lower)) lower = value
       if (upper === null || isBefore(upper, value)) upper = value
     }

@@ -44,9 +44,10 @@ export function rowReader(
     const below = path === '' ? '' : `${path}.`
     const columns = childrenOf(type)
     const converters = columns.map((column) => columnConverter(column, below + column.name))
-    if (type.type === 'list')
+    if (type.type === 'list') {
       return (value, schema) =>
         Array.isArray(value) ? value.map((item) => converters[0]!(item, schema?.items)) : undefined
+    }
     if (type.type === 'map') {
       return (value, schema) =>
         isFields(value) || value instanceof Map

@@ -200,7 +200,9 @@ function validateConfig(config: IcebergConfig, props: Props): Readonly<Record<st
   const hasRoute = config['iceberg.tables.route-field'] !== null
   if (isDynamic === tables.length > 0) {
     problems['iceberg.tables'] = 'Set either iceberg.tables or iceberg.tables.dynamic-enabled'
-  } else if (!tables.every((table) => TABLE_NAME.test(table))) problems['iceberg.tables'] = 'Write NAMESPACE.TABLE'
+  } else if (!tables.every((table) => TABLE_NAME.test(table))) {
+    problems['iceberg.tables'] = 'Write NAMESPACE.TABLE'
+  }
   if (isDynamic && !hasRoute) problems['iceberg.tables.route-field'] = 'Name the field that has the table'
   for (const table of tables) {
     if (hasRoute === (props[`iceberg.table.${table}.route-regex`] !== undefined)) continue

@@ -117,7 +117,9 @@ function retainedSnapshots(table: Table, nowMs: number): ReadonlySet<Long> {
   const byId = new Map(table.snapshots.map((one) => [one['snapshot-id'], one]))
   const isYoung = (one: Snapshot, maxAgeMs: Long): boolean => nowMs - one['timestamp-ms'] <= maxAgeMs
   const retained = new Set<Long>()
-  for (const one of table.snapshots) if (isYoung(one, maxSnapshotAgeMs(table))) retained.add(one['snapshot-id'])
+  for (const one of table.snapshots) {
+    if (isYoung(one, maxSnapshotAgeMs(table))) retained.add(one['snapshot-id'])
+  }
   for (const ref of Object.values(table.refs)) {
     retained.add(ref['snapshot-id'])
     if (ref.type !== 'branch') continue

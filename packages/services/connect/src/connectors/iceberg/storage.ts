@@ -58,7 +58,9 @@ export class Storage {
   async close(): Promise<void> {
     const stores = await Promise.allSettled(this.#stores.values())
     this.#stores.clear()
-    for (const store of stores) if (store.status === 'fulfilled') store.value.close()
+    for (const store of stores) {
+      if (store.status === 'fulfilled') store.value.close()
+    }
   }
 
   async #withStore<T>(location: string, work: (store: ObjectStore, key: string) => Promise<T>): Promise<T> {

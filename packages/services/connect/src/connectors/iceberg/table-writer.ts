@@ -174,8 +174,9 @@ export class TableWriter {
     const { catalog } = this.#context
     let written: string[] = []
     for (let attempt = 0; this.#groups.size > 0; attempt++) {
-      if (attempt === MAX_ATTEMPTS)
+      if (attempt === MAX_ATTEMPTS) {
         throw new RetriableError(`commits to ${this.#name} keep conflicting with other writers`)
+      }
       const { bytes } = this
       await this.#load()
       // A proxy may have sent the commit twice, so only rows that remain buffered prove that it failed.
@@ -193,7 +194,9 @@ export class TableWriter {
         this.#committedPositions = positions
         this.#retainRows(() => false)
         await this.#expire()
-      } else if (attempt > 0) await pause(backoffMs(attempt, 20, 1000) * Math.random())
+      } else if (attempt > 0) {
+        await pause(backoffMs(attempt, 20, 1000) * Math.random())
+      }
     }
   }
 

@@ -123,8 +123,9 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
   const problem = validateUrl(config['connection.url'])
   if (problem !== null) throw new ConfigError(`connection.url: ${problem}`)
   const url = config['connection.url'].replace(/^jdbc:/, '')
-  if (url.startsWith('sqlite:'))
+  if (url.startsWith('sqlite:')) {
     return (await import('./sqlite.ts')).openSqlite(allowedPath(url.slice('sqlite:'.length)))
+  }
   if (!url.startsWith('postgres')) {
     const { MySql } = await import('./mysql.ts')
     return new MySql(new URL(url), config['connection.user'], config['connection.password'])

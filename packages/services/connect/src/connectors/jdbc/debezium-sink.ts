@@ -82,8 +82,9 @@ function validateConfig(config: SinkConfig): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
   const url = validateUrl(config['connection.url'])
   if (url !== null) problems['connection.url'] = url
-  if (config['delete.enabled'] && keys !== 'record_key')
+  if (config['delete.enabled'] && keys !== 'record_key') {
     problems['delete.enabled'] = 'Needs primary.key.mode=record_key'
+  }
   if (config['insert.mode'] !== 'insert' && keys === 'none') {
     problems['primary.key.mode'] = `insert.mode=${config['insert.mode']} needs a primary key`
   }
@@ -102,8 +103,9 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
   // A tombstone does not name its table, and the deletion before it has removed the row.
   if (given.value === null && format.includes('${source.')) return null
   const table = tableOf(format, given.topic, event)
-  if (event?.['op'] === 't')
+  if (event?.['op'] === 't') {
     return config['truncate.enabled'] ? { table, keys: [], nonKeyCells: null, isTruncation: true } : null
+  }
   const record =
     event === null
       ? given

@@ -40,8 +40,9 @@ export class IdReuseDetector {
     const vacantIds = isBehind ? `${id} <= ${lastId}${largest === null ? '' : ` AND ${id} > ${largest}`}` : null
     if (vacantIds !== this.#vacantIds) this.warning = null
     this.#vacantIds = vacantIds
-    if (isBehind && isNewConnection)
+    if (isBehind && isNewConnection) {
       this.warning = `${this.#label} ends before the offset ${lastId}. That is harmless if rows were deleted. ${ADVICE} if the database was restored, or new rows will be skipped`
+    }
     return null
   }
 
@@ -56,8 +57,9 @@ export class IdReuseDetector {
     for await (const { rows } of this.#database.pages(
       `SELECT ${aggregate}(${this.#id}) FROM ${this.#from} WHERE ${condition}`,
       1,
-    ))
+    )) {
       id = rows[0]?.[0] ?? id
+    }
     if (id === null) return null
     const text = String(id as string | bigint)
     // The id becomes part of a query, so it must be a number.

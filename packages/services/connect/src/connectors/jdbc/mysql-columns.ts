@@ -49,8 +49,9 @@ export function columnOf({ name, columnType: type = 0, characterSet, decimals, f
   if (type === DECIMAL) return { name, schema: optional(decimalSchema(decimals)), read: String }
   const isUnsigned = (Number(flags) & UNSIGNED) !== 0
   const [schema, read] = (isUnsigned ? UNSIGNED_TYPES[type] : undefined) ?? TYPES[type] ?? TEXT
-  if (schema === TEXT[0] && characterSet === BINARY && type !== JSON_TYPE)
+  if (schema === TEXT[0] && characterSet === BINARY && type !== JSON_TYPE) {
     return { name, schema: optional({ type: 'bytes' }), read: (raw) => raw }
+  }
   return {
     name,
     schema: optional(schema),

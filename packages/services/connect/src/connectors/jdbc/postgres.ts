@@ -182,8 +182,9 @@ export class Postgres implements Database {
     client.on('error', () => {})
     await client.connect()
     await client.query(`SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'`)
-    if (this.#currentSchema !== null)
+    if (this.#currentSchema !== null) {
       await client.query(`SELECT set_config('search_path', $1, false)`, [this.#currentSchema])
+    }
     this.#client = client
     return client
   }

@@ -58,12 +58,14 @@ export function keysOf(rule: KeyRule, record: SinkRecord): readonly Cell[] {
   const { mode, names, prefix, usesDefaults } = rule
   if (mode === 'none') return []
   if (mode === 'kafka') return positionOf(record, names.length === 0 ? POSITION_COLUMNS : names)
-  if (mode === 'record_value')
+  if (mode === 'record_value') {
     return pickKeyCells(cellsOf(record.value, record.valueSchema, 'the value', usesDefaults), rule, 'value')
+  }
   if (mode === 'record_header') return pickKeyCells(record.headers.map(headerCell), rule, 'list of headers')
   if (record.key === null) throw new DataError(`the record has no key, and ${prefix}.mode=record_key needs one`)
-  if (isFields(record.key))
+  if (isFields(record.key)) {
     return pickKeyCells(cellsOf(record.key, record.keySchema, 'the key', usesDefaults), rule, 'key')
+  }
   if (names.length !== 1) throw new DataError(`the key is a primitive, so ${prefix}.fields must name one column`)
   return [{ column: names[0]!, value: record.key, schema: record.keySchema }]
 }

@@ -81,12 +81,13 @@ function withTime(config: SinkConfig, zone: DatabaseZone, cell: Cell): Cell {
 /** Parses an epoch number, or an ISO 8601 time in UTC. */
 function parseInstant(config: SinkConfig, { value }: Cell): bigint {
   const text = String(value)
-  if (!/^-?\d+$/.test(text))
+  if (!/^-?\d+$/.test(text)) {
     return microsOf(
       text
         .replace('T', ' ')
         .replace(/Z$/, '')
         .replace(/(\.\d{6})\d+/, '$1'),
     )
+  }
   return floorDiv(BigInt(text), config['timestamp.precision.mode'] === 'nanoseconds' ? 1000n : 1n)
 }

@@ -162,8 +162,9 @@ export function validateSourceConfig(config: SourceConfig): Readonly<Record<stri
     if (config['timestamp.column.name'].length + config['timestamp.columns.mapping'].length === 0) {
       problems['timestamp.column.name'] = `mode=${config.mode} needs it`
     }
-    if (/^(jdbc:)?sqlite:/.test(config['connection.url']))
+    if (/^(jdbc:)?sqlite:/.test(config['connection.url'])) {
       problems['mode'] = 'SQLite has no type for times: use incrementing'
+    }
   }
   return problems
 }

@@ -83,8 +83,9 @@ export class Position {
 
 /** Returns a number that keeps its full precision in the offset's JSON. */
 export function numberOf(text: string): unknown {
-  if (!/^-?\d+(?:\.\d+)?$/.test(text))
+  if (!/^-?\d+(?:\.\d+)?$/.test(text)) {
     throw new ConfigError('incrementing.column.name must name a column that has a number in each row')
+  }
   return Number.isSafeInteger(Number(text)) ? Number(text) : jsonNumber(text)
 }
 

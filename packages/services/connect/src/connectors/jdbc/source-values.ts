@@ -43,11 +43,12 @@ export function mappedColumn(column: Column, config: SourceConfig, zone: Databas
   if (isLogical) return { ...column, read: ifValid((raw) => dateOf(us(raw))) }
   const isNanos = granularity.startsWith('nanos')
   const count = (raw: unknown): bigint => us(raw) * (isNanos ? 1000n : 1n)
-  if (granularity.endsWith('_long'))
+  if (granularity.endsWith('_long')) {
     return typed(
       'int64',
       ifValid((raw) => integerOf(count(raw), 64)),
     )
+  }
   const iso = (local: bigint): string => `${isoDate(local)}T${isoClock(local, 6)}${isNanos ? '000' : ''}`
   return typed(
     'string',
@@ -63,8 +64,9 @@ function numericType(
   const isOlder = config['numeric.mapping'] === 'none' && config['numeric.precision.mapping']
   const mapping = isOlder ? 'precision_only' : config['numeric.mapping']
   if (mapping === 'none') return null
-  if (scale > 0)
+  if (scale > 0) {
     return mapping === 'best_fit_eager_double' || (mapping === 'best_fit' && precision <= 18) ? 'double' : null
+  }
   if (precision > 18) return null
   return precision > 9 ? 'int64' : precision > 4 ? 'int32' : precision > 2 ? 'int16' : 'int8'
 }

@@ -100,8 +100,9 @@ it('keeps its offset if the query is edited', async () => {
 
 it('reads all tables by default, and detects the auto-increment column', async () => {
   const { run, url } = database()
-  for (const name of ['a', 'b', 'c'])
+  for (const name of ['a', 'b', 'c']) {
     run(`CREATE TABLE ${name} (n INTEGER PRIMARY KEY); INSERT INTO ${name} VALUES (1)`)
+  }
   run('CREATE VIEW all_a AS SELECT * FROM a')
   const topics = async (props: Record<string, string>, wanted: number): Promise<string[]> =>
     (await read({ 'connection.url': url, mode: 'incrementing', ...props }, wanted)).map(({ topic }) => topic)

@@ -42,8 +42,9 @@ export const jdbcSource: Connector = sourceConnector({
         } catch (error) {
           if (error instanceof IdReuseError) throw error
           isNewConnection = true
-          if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped()))
+          if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped())) {
             await backOffOrThrow(error, database, context, retriesLeft--)
+          }
           continue
         }
         await pause(config['poll.interval.ms'], signal)

@@ -149,7 +149,8 @@ function columnOf(name: string, type: string): Column {
   })
   if (/INT/i.test(type)) return column('int64', (raw) => (typeof raw === 'bigint' ? exactNumber(raw) : raw))
   if (/BLOB/i.test(type)) return column('bytes', (raw) => raw)
-  if (/REAL|FLOA|DOUB|NUM|DEC/i.test(type))
+  if (/REAL|FLOA|DOUB|NUM|DEC/i.test(type)) {
     return column('double', (raw) => (typeof raw === 'bigint' ? Number(raw) : raw))
+  }
   return column('string', String)
 }

@@ -63,8 +63,9 @@ export class TableQuerier {
     }
     const now = config.mode.includes('timestamp') ? await this.#now() : 0n
     const sql = `${this.#position.select(this.#fromClause, now)} ${config['query.suffix']}`
-    for await (const page of this.#database.pages(sql, config['batch.max.rows']))
+    for await (const page of this.#database.pages(sql, config['batch.max.rows'])) {
       yield this.#records(page, this.#position)
+    }
     this.#position.end()
   }
 
@@ -72,12 +73,14 @@ export class TableQuerier {
     const { config } = this.#context
     const columns = await this.#findOffsetColumns()
     // In the other modes, rows that are written after a restore have later timestamps, and are found.
-    if (config.mode === 'incrementing')
+    if (config.mode === 'incrementing') {
       this.#idReuse = new IdReuseDetector(this.#database, this.#label, this.#fromClause, columns.id!.name)
+    }
     const offset = this.#storedOffset()
     const { reused_id: reusedId, incrementing = -Infinity } = (offset ?? {}) as Record<string, number | bigint>
-    if (this.#idReuse !== null && reusedId !== undefined && reusedId <= incrementing)
+    if (this.#idReuse !== null && reusedId !== undefined && reusedId <= incrementing) {
       throw this.#idReuse.errorFor(String(reusedId))
+    }
     return new Position(config, columns, this.#zone, offset)
   }
 
@@ -110,8 +113,9 @@ export class TableQuerier {
     const [id = null] = config.mode.includes('incrementing')
       ? named('incrementing.column.mapping', counter === undefined ? [] : [counter])
       : []
-    if (id === null && config.mode.includes('incrementing'))
+    if (id === null && config.mode.includes('incrementing')) {
       throw new ConfigError(`${label} has no auto-increment column. Set incrementing.column.name`)
+    }
     const times = config.mode.includes('timestamp')
       ? named('timestamp.columns.mapping', config['timestamp.column.name'])
       : []
@@ -121,8 +125,9 @@ export class TableQuerier {
     const allowsNull = ({ name }: Column): boolean => declared.some((one) => one.name === name && !one.isRequired)
     if ((id !== null && allowsNull(id)) || (times.length > 0 && times.every(allowsNull))) {
       const reason = `the incrementing or timestamp columns of ${label} allow NULL`
-      if (config['validate.non.null'])
+      if (config['validate.non.null']) {
         throw new ConfigError(`${reason}. Make them NOT NULL, or set validate.non.null=false`)
+      }
       logger.log('warn', 'rows with NULL are not sent', { reason })
     }
     return { id, times }

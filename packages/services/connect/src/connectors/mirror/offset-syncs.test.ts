@@ -35,7 +35,9 @@ function copyAtRandom(seed: number, batches: number, hasFaults: boolean) {
   const clock = { schedule: () => ({ cancel: () => {} }) } as unknown as Clock
   const start = (): OffsetSyncWriter =>
     new OffsetSyncWriter(clock, 25, (all) => {
-      for (const one of all) if (!hasFaults || below(4) > 0) syncs.add(readOffsetSync(writeOffsetSync(one))!)
+      for (const one of all) {
+        if (!hasFaults || below(4) > 0) syncs.add(readOffsetSync(writeOffsetSync(one))!)
+      }
     })
   let writer = start()
   for (let at = 0; at < source.length; ) {

@@ -39,14 +39,16 @@ export class RemoteTopics {
     const hasSyncs = await this.#prepareSyncs()
     for (const created of await this.#create(
       desired.filter(({ name }) => !partitionCounts.has(this.#remoteName(name))),
-    ))
+    )) {
       partitionCounts.set(created.name, created.partitions)
+    }
     for (const { name, partitions } of desired) {
       const remote = this.#remoteName(name)
       if ((partitionCounts.get(remote) ?? Infinity) >= partitions.length) continue
       const adding = target.topics.addPartitions(remote, partitions.length, call)
-      if (await this.#tryOrWarn('new partitions are not copied', remote, adding))
+      if (await this.#tryOrWarn('new partitions are not copied', remote, adding)) {
         partitionCounts.set(remote, partitions.length)
+      }
     }
     const sizeOf = (topic: string): number => partitionCounts.get(this.#remoteName(topic)) ?? 0
     this.isComplete = hasSyncs && desired.every(({ name, partitions }) => sizeOf(name) >= partitions.length)

@@ -39,13 +39,15 @@ export async function findResumption(
     const truncation = hasNewLeader
       ? await findTruncation(source.engine, topic, stored, { signal, isObservedEpoch: true })
       : null
-    if (truncation !== null)
+    if (truncation !== null) {
       return { position: { ...log, offset: truncation, leaderEpoch }, rewindReason: 'it was truncated' }
+    }
     if (offset <= end) return { position: { ...stored, ...log } }
   }
   // A restored or promoted log continues the old one if it has the last copied record. Its epochs are its own.
-  if (offset > 0 && (await fingerprintAt(source, { topic, partition, offset: offset - 1 }, signal)) === fingerprint)
+  if (offset > 0 && (await fingerprintAt(source, { topic, partition, offset: offset - 1 }, signal)) === fingerprint) {
     return { position: { ...stored, ...log, leaderEpoch: -1 } }
+  }
   // Whatever a recreated topic has already deleted was never copied, and is reported as lost.
   const position = { ...log, offset: compareLogs(stored, log) === 'recreated-topic' ? 0 : start }
   return { position, rewindReason: mismatch ?? 'it ends before the copy' }

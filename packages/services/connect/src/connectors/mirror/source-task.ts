@@ -115,11 +115,13 @@ class MirrorSourceTask {
       const end = endOf.get(keyOf(from))
       const log = logs.get(keyOf(from)) ?? null
       if (end === undefined || log === null) continue
-      if (state.position !== null)
+      if (state.position !== null) {
         state.position = await this.#resume(state.position, { topic: state.topic, log, start, end })
-      else if (autoOffsetReset === 'latest') state.position = { ...log, offset: end }
-      else if (autoOffsetReset === 'none')
+      } else if (autoOffsetReset === 'latest') {
+        state.position = { ...log, offset: end }
+      } else if (autoOffsetReset === 'none') {
         throw new ConfigError(`${keyOf(from)} has no stored offset, and auto.offset.reset is none`)
+      }
       if ((state.position?.offset ?? 0) < start) gaps.push(...this.#reportLoss(state, log, start))
       if (state.position === null || state.position.offset < start) state.position = { ...log, offset: start }
       states.push(state)
@@ -194,8 +196,9 @@ class MirrorSourceTask {
         },
       })
     try {
-      for await (const chunk of chunksOf(kafka.engine.world.clock, run, stop))
+      for await (const chunk of chunksOf(kafka.engine.world.clock, run, stop)) {
         yield chunk.map((one) => this.#toRawRecords(one))
+      }
     } finally {
       timer?.cancel()
       signal.removeEventListener('abort', stop)
@@ -211,8 +214,9 @@ class MirrorSourceTask {
     const { position } = state
     const onAcknowledged: RawRecords['onAcknowledged'] = (copied, metadata) => {
       // A transformation may have sent the record elsewhere.
-      if (metadata[0]!.topic === topic && metadata[0]!.partition === state.partition)
+      if (metadata[0]!.topic === topic && metadata[0]!.partition === state.partition) {
         this.#syncs?.add(state, copied, metadata, position)
+      }
     }
     return { topic, records, bytes, source: state.source, offset: writeSourcePosition(state.position), onAcknowledged }
   }

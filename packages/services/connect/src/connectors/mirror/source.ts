@@ -17,8 +17,9 @@ export const mirrorSource: Connector = clusterSource({
   otherSettings: otherMirrorSettings,
   validate: async (config, props) => {
     const isolation = settingsOf(props, 'source', 'consumer')['isolation.level']?.trim().toLowerCase()
-    if (props['exactly.once.support'] !== 'required' || isolation === 'read_committed')
+    if (props['exactly.once.support'] !== 'required' || isolation === 'read_committed') {
       return await validateClusters(props, config.enabled)
+    }
     return { 'exactly.once.support': 'Set consumer.isolation.level=read_committed, or aborted records are copied' }
   },
   async *plan(context) {
@@ -36,8 +37,9 @@ export const mirrorSource: Connector = clusterSource({
       acls: intervalMs(config, 'sync.topic.acls'),
     }
     for await (const due of dueJobs(kafka.engine.world.clock, signal, intervals)) {
-      if (due.has('refresh') || !topics.isComplete)
+      if (due.has('refresh') || !topics.isComplete) {
         yield assignRoundRobin(ASSIGNED_PARTITIONS_CONFIG, await topics.refresh(), maxTasks)
+      }
       if (due.has('configs')) await topics.syncConfigs()
       if (due.has('acls')) await topics.syncAcls()
     }

@@ -126,6 +126,8 @@ export class CollectionWriter {
 function documentOf({ id, fields, hasTimestamps }: OffsetInsert): BsonDocument {
   const document = new Map([['_id', id], ...fields])
   const now = new Date()
-  if (hasTimestamps) for (const name of TIMESTAMP_FIELDS) document.set(name, now)
+  if (hasTimestamps) {
+    for (const name of TIMESTAMP_FIELDS) document.set(name, now)
+  }
   return document
 }

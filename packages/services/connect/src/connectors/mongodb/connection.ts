@@ -33,8 +33,9 @@ export async function loadDriver(): Promise<Driver> {
 export async function createClient({ MongoClient }: Driver, uri: string): Promise<mongodb.MongoClient> {
   // Only the driver's own parser can tell reliably which files and keys it would load.
   const { tlsCAFile, tlsCRLFile, tlsCertificateKeyFile, passphrase, key, pfx } = new MongoClient(uri).options
-  if ((key ?? pfx) !== undefined)
+  if ((key ?? pfx) !== undefined) {
     throw new ConfigError('connection.uri cannot contain a key: use tlsCertificateKeyFile')
+  }
   return new MongoClient(uri, {
     ...(!/serverSelectionTimeoutMS=/i.test(uri) && { serverSelectionTimeoutMS: SERVER_SELECTION_TIMEOUT_MS }),
     ...(tlsCAFile !== undefined && { ca: await readTlsFile(tlsCAFile) }),

@@ -122,7 +122,8 @@ function parseBinary({ Binary }: Driver, base64: unknown, subtype: unknown): obj
   if (
     bytes.toString('base64') !== text.padEnd(Math.ceil(text.length / 4) * 4, '=') ||
     !/^[\da-f]{1,2}$/i.test(requireText(subtype))
-  )
+  ) {
     throw new RangeError('$binary needs base64 and a hexadecimal subtype')
+  }
   return new Binary(bytes, Number.parseInt(subtype as string, 16))
 }

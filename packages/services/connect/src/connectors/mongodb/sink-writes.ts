@@ -38,8 +38,9 @@ export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRec
   const isKept = value.has('_id') && !config['document.id.strategy.overwrite.existing']
   const id = isKept ? value.get('_id') : idOf(driver, config, record, key, value)
   const model = strategyOf(config['writemodel.strategy'])
-  if (!isKept && idStrategy === 'KafkaMetaData' && model !== 'ReplaceOneBusinessKey')
+  if (!isKept && idStrategy === 'KafkaMetaData' && model !== 'ReplaceOneBusinessKey') {
     return { id: id as string, fields, hasTimestamps: model === 'UpdateOneTimestamps' }
+  }
   return writeByModel(model, id, fields)
 }
 
@@ -137,11 +138,13 @@ interface UpdateDescription {
 /** Replays a change stream event from another collection. */
 function writeOfEvent(event: BsonDocument): Write | null {
   const { operationType, documentKey, fullDocument, updateDescription }: Event = Object.fromEntries(event)
-  if (operationType === undefined)
+  if (operationType === undefined) {
     throw new DataError('the value is not an event of a change stream, because it has no operationType')
+  }
   if (!['insert', 'replace', 'update', 'delete'].includes(operationType)) return null
-  if (!isDocument(documentKey) || !documentKey.has('_id'))
+  if (!isDocument(documentKey) || !documentKey.has('_id')) {
     throw new DataError('the event has no documentKey with an _id')
+  }
   const filter = equalityFilter(documentKey)
   if (operationType === 'delete') return { deleteOne: { filter } }
   if (isDocument(fullDocument)) return replace(filter, fullDocument)
@@ -181,16 +184,18 @@ function documentOf(driver: Driver, value: unknown, schema: Schema | null, part:
 
 function bsonOf(driver: Driver, value: unknown, schema: Schema | undefined): unknown {
   if ((value ?? null) === null) return null
-  if (schema?.name === LogicalType.decimal || value instanceof Decimal)
+  if (schema?.name === LogicalType.decimal || value instanceof Decimal) {
     return driver.Decimal128.fromString(String(value as string))
+  }
   if (typeof value === 'bigint' || typeof value === 'number') return numberOf(driver, value, schema)
   if (value instanceof Date) return new Date(msOf('MongoDB', value))
   if (Array.isArray(value)) return value.map((item) => bsonOf(driver, item, schema?.items))
   if (!isFields(value) && !(value instanceof Map)) return value
-  if (schema?.fields !== undefined && isFields(value))
+  if (schema?.fields !== undefined && isFields(value)) {
     return new Map(
       schema.fields.map(({ name, schema: inner }) => [name, bsonOf(driver, valueOf(value, name, inner, false), inner)]),
     )
+  }
   return new Map(entriesOf(value).map(([name, one]) => [String(name), bsonOf(driver, one, schema?.values)]))
 }
 
@@ -199,8 +204,9 @@ function numberOf(
   value: number | bigint,
   schema: Schema | undefined,
 ): unknown {
-  if (typeof value === 'bigint')
+  if (typeof value === 'bigint') {
     return BigInt.asIntN(64, value) === value ? Long.fromBigInt(value) : Decimal128.fromString(String(value))
+  }
   const type = schema?.type ?? (Number.isSafeInteger(value) ? 'int64' : 'double')
   if (type === 'int64') return Long.fromNumber(value)
   return type.startsWith('int') ? new Int32(value) : new Double(value)

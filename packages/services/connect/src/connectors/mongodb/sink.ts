@@ -35,8 +35,9 @@ export const mongoSink: Connector = sinkConnector({
               const write = writeOf(driver, own, record)
               if (write === null) continue
               // Otherwise a document that cannot be serialized would fail its whole batch.
-              if (driver.BSON.serialize(write).length >= MAX_DOCUMENT_BYTES)
+              if (driver.BSON.serialize(write).length >= MAX_DOCUMENT_BYTES) {
                 throw new DataError('the document is larger than 16 MiB')
+              }
               if ('id' in write) inserts.push({ record, write })
               else writes.push({ record, write })
             } catch (error) {

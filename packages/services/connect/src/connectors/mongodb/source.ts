@@ -141,8 +141,9 @@ class ChangeReader {
         .db(db)
         .collection(coll)
         .aggregate<Uint8Array>(stages, { raw: true, batchSize: config['poll.max.batch.size'] })
-      while (await cursor.hasNext())
+      while (await cursor.hasNext()) {
         yield cursor.readBufferedDocuments().map((one) => this.#records.record(decodeDocument(this.#driver, one), true))
+      }
     }
   }
 
@@ -154,7 +155,9 @@ class ChangeReader {
       database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
     const found: [string, string][] = []
     for (const { name: db } of all.filter(({ name }) => !SYSTEM_DATABASES.includes(name))) {
-      for (const name of await collectionsOf(client, db)) if (pattern.isFoundIn(`${db}.${name}`)) found.push([db, name])
+      for (const name of await collectionsOf(client, db)) {
+        if (pattern.isFoundIn(`${db}.${name}`)) found.push([db, name])
+      }
     }
     return found
   }

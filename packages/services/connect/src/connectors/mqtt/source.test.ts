@@ -28,8 +28,9 @@ async function startBroker(): Promise<{ uri: string; acks: () => number[]; close
   onTestFinished(() => void server.close())
   const acks = (): number[] => {
     const [all, ids] = [Buffer.concat(received), [] as number[]]
-    for (let at = 0; at + 3 < all.length; at += 2 + all[at + 1]!)
+    for (let at = 0; at + 3 < all.length; at += 2 + all[at + 1]!) {
       if (all[at] === 0x40) ids.push(all.readUInt16BE(at + 2))
+    }
     return ids
   }
   return { uri: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`, acks, closed }

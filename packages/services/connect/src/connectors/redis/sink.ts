@@ -114,8 +114,9 @@ function commandsOf(settings: SinkConfig, record: SinkRecord): readonly Command[
     const nulls = names.filter((field) => (fields[field] ?? null) === null)
     if (nulls.length > 0) commands.push(['HDEL', key!, ...nulls])
   }
-  if (commands.length === 0 || (name === 'XADD' && operands.length === 1))
+  if (commands.length === 0 || (name === 'XADD' && operands.length === 1)) {
     throw new DataError('the value has no fields')
+  }
   const seconds = ttlOf(settings, record)
   if (seconds > 0) commands.push(['EXPIRE', key!, seconds])
   return commands

@@ -28,7 +28,9 @@ function streamOf(ids: readonly string[], lost: string, onEnd: () => void) {
   const run = async ([name, ...parameters]: Command): Promise<unknown> => {
     if (name === 'XREADGROUP') return read(String(parameters.at(-1)))
     if (name === 'XGROUP' && joins++ > 0) throw Object.assign(new Error('BUSYGROUP'), { name: 'ReplyError' })
-    if (name === 'XACK') for (const id of parameters.slice(2)) pending.splice(pending.indexOf(String(id)), 1)
+    if (name === 'XACK') {
+      for (const id of parameters.slice(2)) pending.splice(pending.indexOf(String(id)), 1)
+    }
     return null
   }
   return { pending, run, close: () => {} }

@@ -103,10 +103,12 @@ function bodyOf({ id, fields }: StreamEntry, type: 'string' | 'bytes'): Readonly
   for (let at = 0; at < fields.length; at += 2) {
     const name = fields[at]!
     const value = fields[at + 1]!
-    if (!isUtf8(name) || body.has(String(name)))
+    if (!isUtf8(name) || body.has(String(name))) {
       throw new DataError(`the entry ${id} has a field name that is repeated or not UTF-8. See errors.tolerance`)
-    if (type === 'string' && !isUtf8(value))
+    }
+    if (type === 'string' && !isUtf8(value)) {
       throw new DataError(`the entry ${id} has a value that is not UTF-8. Set ottla.stream.value.type=bytes`)
+    }
     body.set(String(name), type === 'string' ? String(value) : value)
   }
   return Object.fromEntries(body)

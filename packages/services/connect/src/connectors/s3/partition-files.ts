@@ -169,8 +169,9 @@ export class PartitionFiles {
     const stem = [config['topics.dir'], topic, folder, name]
       .filter((part) => part !== '')
       .join(config['directory.delim'])
-    if (Buffer.byteLength(stem + extension) > MAX_KEY_BYTES)
+    if (Buffer.byteLength(stem + extension) > MAX_KEY_BYTES) {
       throw new DataError(`the name of the record's file would be longer than ${MAX_KEY_BYTES} bytes`)
+    }
     return { stem, extension }
   }
 }

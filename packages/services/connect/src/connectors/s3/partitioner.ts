@@ -39,8 +39,9 @@ export function partitionerOf(config: S3Config): Partitioner {
       return { ...BY_RECORD, folderOf: ({ partition }) => `partition=${partition}` }
     case 'FieldPartitioner': {
       const fields = config['partition.field.name']
-      if (fields.length === 0)
+      if (fields.length === 0) {
         throw new SettingError('partition.field.name', 'FieldPartitioner needs at least one field')
+      }
       const folderOf = (record: SinkRecord): string =>
         fields.map((field) => `${field}=${fieldText(record, field)}`).join(delimiter)
       return { ...BY_RECORD, folderOf }
@@ -91,8 +92,9 @@ function extractorOf({ 'timestamp.extractor': extractor, 'timestamp.field': fiel
   if (name !== 'RecordField') throw new SettingError('timestamp.extractor', 'must be Wallclock, Record or RecordField')
   return (record) => {
     const time = fieldTime(record, field)
-    if (Number.isNaN(new Date(time).getTime()))
+    if (Number.isNaN(new Date(time).getTime())) {
       throw new DataError(`the field ${field} must be a timestamp, epoch milliseconds or ISO 8601`)
+    }
     return time
   }
 }

@@ -213,8 +213,9 @@ it('commits under the original topics if a router has merged or split them, and 
 
 it('replaces no other content, even if the server ignores conditional writes', async () => {
   const store = await startStore()
-  for (const value of ['old', 'new', 'new', 'old'])
+  for (const value of ['old', 'new', 'new', 'old']) {
     await (await openSink(store, { 'flush.size': '1' })).write([record(0, value)])
+  }
   expect(Object.entries(linesOf(store))).toEqual([
     ['orders/partition=3/orders+3+0000000000.json', ['"old"']],
     [expect.stringMatching(/^orders\/partition=3\/orders\+3\+0000000000\+[\da-f]{16}\.json$/), ['"new"']],
@@ -237,8 +238,9 @@ it('reads the time of a folder in its unit, and refuses what is not a time', asy
   const store = await startStore()
   const props = { 'partitioner.class': 'DailyPartitioner', 'timestamp.extractor': 'RecordField' }
   const task = await openSink(store, { 'flush.size': '1', ...props })
-  for (const timestamp of ['unknown 7', '2026-02-30', true, [], 1e18])
+  for (const timestamp of ['unknown 7', '2026-02-30', true, [], 1e18]) {
     await expect(task.write([record(0, { timestamp })])).rejects.toThrow(DataError)
+  }
   const valueSchema = struct({ timestamp: { type: 'int64', name: 'io.debezium.time.MicroTimestamp' } })
   await task.write([record(0, { timestamp: 86_400_000_000 }, { valueSchema })])
   expect([...store.files.keys()]).toEqual(['orders/year=1970/month=01/day=02/orders+3+0000000000.json'])

@@ -39,11 +39,12 @@ function emptyOf({ type }: Schema): unknown {
 }
 
 function withProtobufValues({ schema, read }: Typed, { logical }: DataType): Typed {
-  if (logical?.kind === 'decimal')
+  if (logical?.kind === 'decimal') {
     return {
       schema,
       read: (parts) => decimalToText((parts as Fields)['value'] as Buffer, (parts as Numbers)['scale']!),
     }
+  }
   if (logical !== undefined) return { schema, read: (parts) => new Date(epochMs(logical.kind, parts as Numbers)) }
   if (schema.type === 'map') return { schema: { ...schema, keys: { ...schema.keys!, optional: false } }, read }
   // An unknown enum value is decoded as its number.
@@ -55,8 +56,9 @@ function withProtobufValues({ schema, read }: Typed, { logical }: DataType): Typ
 function epochMs(kind: TimeKind, parts: Numbers): number {
   const { year = 0, month = 0, day = 0, hours = 0, minutes = 0, seconds = 0, nanos = 0 } = parts
   if (kind !== 'date') return (hours * 3600 + minutes * 60 + seconds) * 1000 + Math.floor(nanos / 1e6)
-  if (month === 0 || day === 0)
+  if (month === 0 || day === 0) {
     throw new DataError('a google.type.Date without a month or day cannot be converted to a date')
+  }
   // `Date.UTC` would put the years up to 99 into the 20th century.
   return new Date(0).setUTCFullYear(year, month - 1, day)
 }
@@ -80,11 +82,13 @@ function fieldValue(schema: Schema, value: unknown, wraps: boolean): unknown {
   const { type, name } = schema
   if ((value ?? null) === null) throw new DataError('Protobuf cannot have null in an array')
   if (type === 'array') return itemsOf(value).map((item) => fieldValue(schema.items!, item, wraps))
-  if (type === 'map')
+  if (type === 'map') {
     return entriesOf(value).map(([key, item]) => messageOf(entryFields(schema), { key, value: item }, wraps))
+  }
   if (type === 'struct') return toMessage(schema, value, wraps)
-  if (name === LogicalType.decimal)
+  if (name === LogicalType.decimal) {
     return { value: decimalToBytes(value as string, scaleOf(schema)), scale: scaleOf(schema) }
+  }
   const time = TIMES.find((kind) => LogicalType[kind] === name)
   if (time !== undefined) return timeMessage(time, new Date(msOf(LogicalType[time], value)))
   return wraps && schema.optional === true ? { value } : value

@@ -27,8 +27,9 @@ export function typedOf(type: DataType, refine: Refine): Typed {
 }
 
 function structureOf(type: DataType, refine: Refine): Typed {
-  if (type.kind === 'any' || (type.kind === 'struct' && type.isPartial === true))
+  if (type.kind === 'any' || (type.kind === 'struct' && type.isPartial === true)) {
     throw new DataError('Connect does not support recursive schemas')
+  }
   if (type.kind === 'struct' || type.kind === 'union') return structOf(type, refine)
   if (type.kind === 'array') return arrayOf(typedOf(type.items, refine), type.isMap)
   if (type.kind === 'null') return { schema: { type: 'string', optional: true }, read: () => null }
@@ -52,8 +53,9 @@ function parseKey(key: string, { type }: Schema): unknown {
 function arrayOf(items: Typed, isMap: boolean): Typed {
   const read = (array: unknown): unknown[] => (array as unknown[]).map(items.read)
   const [keys, values] = items.schema.fields?.map(({ schema }) => schema) ?? []
-  if (!isMap || keys === undefined || values === undefined)
+  if (!isMap || keys === undefined || values === undefined) {
     return { schema: { type: 'array', items: items.schema }, read }
+  }
   const entries = (array: unknown) => (read(array) as Fields[]).map(({ key, value }) => [key, value] as const)
   return { schema: { type: 'map', keys, values }, read: (array) => mapOf(keys, entries(array)) }
 }
@@ -61,11 +63,12 @@ function arrayOf(items: Typed, isMap: boolean): Typed {
 function structOf(type: DataType & { readonly kind: 'struct' | 'union' }, refine: Refine): Typed {
   const fields = type.fields.map((field) => ({ name: field.name, ...typedOf(field.type, refine) }))
   const schema: Schema = { type: 'struct', fields: fields.map((field) => ({ name: field.name, schema: field.schema })) }
-  if (type.kind === 'struct')
+  if (type.kind === 'struct') {
     return {
       schema,
       read: (value) => Object.fromEntries(fields.map(({ name, read }) => [name, read((value as Fields)[name])])),
     }
+  }
   const branches = type.source.branches.filter(({ kind }) => kind !== 'null')
   const readUnion = (value: unknown): Fields => {
     const [chosen, inner] = selectBranch(type.source, value)

@@ -65,8 +65,9 @@ class EventRouter {
 
   #onUpdate(topic: string): void {
     const behavior = this.#config['table.op.invalid.behavior']
-    if (behavior === 'fatal')
+    if (behavior === 'fatal') {
       throw new DataError('a row of the outbox table was updated. See table.op.invalid.behavior')
+    }
     this.#logger.log(behavior as 'warn' | 'error', 'an update of an outbox table is skipped', { topic })
   }
 

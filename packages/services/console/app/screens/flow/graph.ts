@@ -121,7 +121,9 @@ function reachableFrom(keys: readonly string[], next: ReadonlyMap<string, readon
 /** Interleaves the lists round-robin, so that one long list cannot exhaust the limit. */
 function interleave(lists: readonly (readonly string[])[]): string[] {
   const byPosition: string[][] = []
-  for (const list of lists) for (const [at, key] of list.entries()) (byPosition[at] ??= []).push(key)
+  for (const list of lists) {
+    for (const [at, key] of list.entries()) (byPosition[at] ??= []).push(key)
+  }
   return byPosition.flat()
 }
 

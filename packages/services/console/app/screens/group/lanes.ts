@@ -11,7 +11,9 @@ export function orderByBranch<T extends Pick<Step, 'name' | 'parents'>>(steps: r
   const visit = (step: T): void => {
     if (step.parents.some((parent) => waiting.has(parent)) || !waiting.delete(step.name)) return
     ordered.push(step)
-    for (const child of steps) if (child.parents.includes(step.name)) visit(child)
+    for (const child of steps) {
+      if (child.parents.includes(step.name)) visit(child)
+    }
   }
   for (const step of steps) visit(step)
   return ordered

@@ -12,8 +12,9 @@ const SETTINGS_BY_GROUP_TYPE: Readonly<Record<string, RegExp>> = {
 
 export function Settings({ group: { id, type } }: { readonly group: GroupRow }): VNode {
   const only = SETTINGS_BY_GROUP_TYPE[type.toLowerCase()]
-  if (only !== undefined)
+  if (only !== undefined) {
     return <SettingsTable path={`/api/groups/${encodeGroupSegment(id)}/settings`} nameFilter={only} />
+  }
   return (
     <section class="empty">
       <h2>Classic groups are configured by their clients</h2>

@@ -34,7 +34,9 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
     error.value = null
     try {
       const parameters = new URLSearchParams(whole)
-      for (const name of ['keyWindow', 'unmask']) if (query(name) !== '') parameters.set(name, query(name))
+      for (const name of ['keyWindow', 'unmask']) {
+        if (query(name) !== '') parameters.set(name, query(name))
+      }
       record.value = await call<WholeRecord>(parameters.size === 0 ? source : `${source}?${parameters.toString()}`)
     } catch (failure) {
       error.value = (failure as Error).message

@@ -27,8 +27,9 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
   const save = async (added: NamedFilter, isShared: boolean): Promise<void> => {
     // Sharing a filter removes it from the local list.
     const others = own.filter(({ filter }) => filter !== now)
-    if (isShared) shared.value = await call<SharedFilters>(path, { method: 'POST', body: added })
-    else if (others.some(({ name }) => name === added.name)) {
+    if (isShared) {
+      shared.value = await call<SharedFilters>(path, { method: 'POST', body: added })
+    } else if (others.some(({ name }) => name === added.name)) {
       throw new Error(`You already have a filter named "${added.name}". Choose another name.`)
     }
     setOwnFilters(topic, isShared ? others : [...others, added])

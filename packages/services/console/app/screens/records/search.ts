@@ -118,8 +118,9 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
       search.value = { ...search.value, isRunning: false }
     },
     loadMore: () => {
-      if (!search.value.isRunning && search.value.next !== '' && search.value.error === null)
+      if (!search.value.isRunning && search.value.next !== '' && search.value.error === null) {
         void run(search.value.next)
+      }
     },
     showPending: () => {
       search.value = { ...search.value, ...withNewest(search.value, [], false) }

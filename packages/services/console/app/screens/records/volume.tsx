@@ -101,8 +101,9 @@ function Histogram({
 }
 
 function captionOf({ from, barMs, bars }: Volume, index: number | null): string {
-  if (index !== null)
+  if (index !== null) {
     return `≈ ${plural(Math.round(bars[index]!), 'record')} from ${formatTimestamp(from + index * barMs)}`
+  }
   return bars.some((value) => value > 0)
     ? `≈ records per ${duration(barMs)}`
     : `No records since ${formatTimestamp(from)}`

@@ -86,7 +86,9 @@ function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
           <Highlighted text={text || ' '} language={language} />
         </Line>,
       )
-    } else skipped++
+    } else {
+      skipped++
+    }
   }
   endGap()
   return <pre class="data source diff">{shown}</pre>

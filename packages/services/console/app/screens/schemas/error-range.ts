@@ -17,7 +17,9 @@ export function errorRange(type: SchemaType, text: string, location: SchemaLocat
   if (type === 'PROTOBUF') return location?.line === undefined ? null : lineRange(text, location.line)
   const tree = jsonLanguage.parser.parse(type === 'AVRO' ? blankComments(text) : text)
   // `JSON.parse` omits the position of many syntax errors, so they are located here.
-  for (const cursor = tree.cursor(); cursor.next(); ) if (cursor.type.isError) return { from: cursor.from }
+  for (const cursor = tree.cursor(); cursor.next(); ) {
+    if (cursor.type.isError) return { from: cursor.from }
+  }
   if (location?.path === undefined) return null
   let node = tree.topNode.firstChild!
   for (const key of location.path) {
@@ -30,8 +32,9 @@ export function errorRange(type: SchemaType, text: string, location: SchemaLocat
 }
 
 function childOf(node: JsonNode, key: string, text: string): JsonNode | null {
-  if (node.name === 'Array')
+  if (node.name === 'Array') {
     return JSON_VALUES.flatMap((name) => node.getChildren(name)).sort((a, b) => a.from - b.from)[Number(key)] ?? null
+  }
   const hasKey = ({ firstChild }: JsonNode): boolean =>
     text.slice(firstChild!.from, firstChild!.to) === JSON.stringify(key)
   return node.getChildren('Property').findLast(hasKey)?.lastChild ?? null

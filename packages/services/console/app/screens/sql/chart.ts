@@ -157,8 +157,9 @@ function align(groups: readonly Group[], isWindowed: boolean): Pick<LineChart, '
   // A series can have several rows with the same timestamp, and each needs a slot.
   const slots = new Map<number, number>()
   for (const [, points] of groups) {
-    for (const [x, { length }] of Map.groupBy(points, (point) => point.x))
+    for (const [x, { length }] of Map.groupBy(points, (point) => point.x)) {
       slots.set(x, Math.max(length, slots.get(x) ?? 0))
+    }
   }
   const xs = [...slots].flatMap(([x, length]) => Array.from({ length }, () => x)).sort((a, b) => a - b)
   const maxDistance = isWindowed ? windowAdvance(xs) : Infinity

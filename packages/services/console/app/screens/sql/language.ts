@@ -98,8 +98,9 @@ async function fieldsAt(path: readonly string[], statement: string, catalog: Com
   const qualified = sources.find(({ name, alias }) => isSameName(alias, first) || isSameName(name, first))
   const inScope = qualified === undefined ? sources.slice(0, MAX_SOURCES) : [qualified]
   let fields = (await Promise.all(inScope.map(({ name }) => catalog.columns(name)))).flat()
-  for (const step of path.slice(qualified === undefined ? 0 : 1))
+  for (const step of path.slice(qualified === undefined ? 0 : 1)) {
     fields = fields.flatMap((field) => (isSameName(field.name, step) ? field.fields : []))
+  }
   return fields
 }
 

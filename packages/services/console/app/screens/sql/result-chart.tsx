@@ -53,8 +53,9 @@ function describeOmissions(chart: BarChart | LineChart, result: SqlResult): stri
   const charted = chart.type === 'bars' ? chart.bars.length : result.rows.length
   const notes: string[] = []
   if (charted < result.total) notes.push(`Only the ${shownPart(result)} ${exact(charted)} rows are charted.`)
-  if (chart.type === 'lines' && chart.totalSeries > chart.series.length)
+  if (chart.type === 'lines' && chart.totalSeries > chart.series.length) {
     notes.push(`Showing the ${chart.series.length} largest of ${exact(chart.totalSeries)} series.`)
+  }
   return notes.join(' ')
 }
 

@@ -143,8 +143,9 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
     const skipped =
       end?.skipped.map((one) => `${plural(one.records, 'record')} cannot be redriven. ${one.reason}.`) ?? []
     if (skipped.length > 0) throw new Error(skipped.join(' '))
-    if (end?.redriven === 0 && !end.deleted)
+    if (end?.redriven === 0 && !end.deleted) {
       throw new Error('Nothing was redriven, because none of these records is still pending.')
+    }
   }
   const closed = (): void => {
     stop.current.abort()

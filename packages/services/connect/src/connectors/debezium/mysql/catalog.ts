@@ -99,7 +99,9 @@ export class MySqlCatalog {
     for (const [name, definition] of found) {
       if (!changed.has(history.keyOf(name)) && (history.get(name) ?? null) === null) history.set(name, definition)
     }
-    if (isNew) for (const name of changed.values()) history.set(name, null)
+    if (isNew) {
+      for (const name of changed.values()) history.set(name, null)
+    }
   }
 
   /** Reads the id of a log file from its first event. */
@@ -107,7 +109,9 @@ export class MySqlCatalog {
     const start = { file, position: FIRST_POSITION, gtids: null }
     const request = { start, server: 0, isRead: () => false, includesQueries: false }
     for await (const events of binlogEvents(this.#openConnection(), request, this.#signal)) {
-      for (const { body } of events) if (body?.kind === 'format') return body.fileId
+      for (const { body } of events) {
+        if (body?.kind === 'format') return body.fileId
+      }
     }
     throw new RetriableError(`the server did not send the start of ${file}`)
   }
@@ -123,7 +127,9 @@ export class MySqlCatalog {
       for (const { body } of events) {
         const changes = body?.kind === 'statement' ? scratch.apply(statementOf(body, this.server)) : []
         for (const { type, name, oldName = name } of changes) {
-          if (type !== 'TRUNCATE') for (const one of [name, oldName]) changed.set(scratch.keyOf(one), one)
+          if (type !== 'TRUNCATE') {
+            for (const one of [name, oldName]) changed.set(scratch.keyOf(one), one)
+          }
         }
       }
     }

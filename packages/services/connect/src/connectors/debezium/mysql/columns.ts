@@ -33,8 +33,9 @@ function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: Colum
   const { type, labels, charset } = column
   const { kind, text } = literal
   try {
-    if (labels !== undefined)
+    if (labels !== undefined) {
       return kind === 'string' ? (labels.find((one) => one.toLowerCase() === text.toLowerCase()) ?? text) : null
+    }
     if (charset !== undefined && kind !== 'bytes') return kind === 'now' ? null : text
     if (type in BINARY_TEXTS) return kind === 'string' ? text : null
     const stored = storedText(column, literal)
@@ -50,13 +51,14 @@ function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }
   if (DATE_TYPES.test(type)) return storedDate(type, length, { kind, text })
   if (kind === 'now') return null
   if (type === 'time') return /^-?\d+:\d\d(?::[\d.]+)?$/.test(text) ? text : null
-  if (type === 'bit' && kind === 'number')
+  if (type === 'bit' && kind === 'number') {
     return Buffer.from(
       BigInt(text)
         .toString(16)
         .padStart(length === 1 ? 2 : 16, '0'),
       'hex',
     ).toString('latin1')
+  }
   if (!NUMERIC_TYPES.test(type)) return kind === 'bytes' ? text : Buffer.from(text).toString('latin1')
   const number = kind === 'bytes' ? String(BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`)) : text.trim()
   return type === 'float' || type === 'double' ? number : roundDecimal(number, type === 'decimal' ? scale : 0)

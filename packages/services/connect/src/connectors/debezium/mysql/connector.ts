@@ -67,8 +67,9 @@ class Capture {
     this.#stream = new ChangeStream(context, stored)
     this.#position = snapshotPlan(config).isRepeated ? null : mySqlPositionOf(stored)
     if (!isRecovery(config)) return
-    if (this.#position === null)
+    if (this.#position === null) {
       throw new ConfigError('snapshot.mode=recovery needs a stored offset. Use initial or no_data')
+    }
     this.#position = { ...this.#position, history: '' }
   }
 
@@ -96,8 +97,9 @@ class Capture {
       if (start.history !== this.#position.history) yield [{ source: { server: config['topic.prefix'] }, offset }]
       yield* this.#stream.follow(this.#changes(tables, start), offset, snapshotDatabase(database, catalog, tables))
     } catch (error) {
-      if ((error as { errno?: number }).errno === CANNOT_READ_BINLOG && catalog !== null)
+      if ((error as { errno?: number }).errno === CANNOT_READ_BINLOG && catalog !== null) {
         await this.#reconnectIfGap(catalog)
+      }
       throw error
     } finally {
       await database.close()
@@ -135,7 +137,9 @@ class Capture {
     for await (const events of binlogEvents(openConnection(this.#config), request, this.#signal)) {
       const records: StreamItem[] = []
       try {
-        for (const event of events) for (const record of await log.records(event)) records.push(record)
+        for (const event of events) {
+          for (const record of await log.records(event)) records.push(record)
+        }
       } catch (error) {
         // The changes before the one that cannot be read are still sent.
         if (!this.isRetriable(error)) yield records

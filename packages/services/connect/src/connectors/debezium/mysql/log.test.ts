@@ -105,8 +105,9 @@ it('decodes each row with its historical columns, even after a restart at any of
     { state: 'paid', id: 'a' },
     { id: 'open', state: 'b' },
   ])
-  for (const [at, { offset }] of all.entries())
+  for (const [at, { offset }] of all.entries()) {
     expect(rowsOf(await read(offset, events))).toEqual(rowsOf(all.slice(at + 1)))
+  }
 })
 
 it('does not guess if the log has other columns than the history, or if the offset was moved', async () => {

@@ -94,8 +94,9 @@ export class MySqlLog {
         this.#position = { ...current, fileId }
         return true
       }
-      if (!resumesByGtid(this.#tables.catalog.server, current))
+      if (!resumesByGtid(this.#tables.catalog.server, current)) {
         throw new RetriableError(`${current.file} was replaced while the connector was connecting`)
+      }
     }
     // After a failover, this repeats the interrupted transaction, which a replica may split into different events.
     this.#endTransaction()

@@ -93,8 +93,9 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
 function stringOrBytes(column: MySqlColumn, modes: TypeModes): ColumnType {
   const { type, length = 0, charset } = column
   const binary = BINARY_TEXTS[type]
-  if (binary !== undefined)
+  if (binary !== undefined) {
     return { schema: { type: 'string' }, read: (text) => binary.read(zeroPadder(binary.size)(text)) }
+  }
   if (charset !== undefined) return characters(column, charset)
   if (!/binary$|blob$/.test(type)) throw unsupportedColumnError(column, `the type ${type}`)
   return binaryType(type === 'binary' ? zeroPadder(length) : bytesOf, modes)

@@ -71,8 +71,9 @@ function defaultOf({ default: expression, type, typeName }: PostgresColumn, { sc
   const [, quoted, number, boolean] = LITERAL.exec(expression) ?? []
   const literal = quoted?.replaceAll("''", "'") ?? number ?? boolean?.charAt(0)
   const text = literal ?? (FUNCTION.test(expression) ? zero : undefined)
-  if (text === undefined || (typeName.startsWith('int') && text.includes('.') && schema.name === undefined))
+  if (text === undefined || (typeName.startsWith('int') && text.includes('.') && schema.name === undefined)) {
     return undefined
+  }
   const scale = typeName === 'numeric' ? digitsOfNumeric(type.modifier)?.scale : undefined
   try {
     return read(scale === undefined ? text : decimalToText(decimalToBytes(text, scale), scale))
@@ -98,8 +99,9 @@ function unavailablePlaceholder(schema: Schema, placeholder: string): unknown {
 function itemPlaceholders(item: Schema, placeholder: string): unknown[] {
   if (!/^(?:int|float|double|boolean)/.test(item.type)) return [unavailablePlaceholder(item, placeholder)]
   const bytes = [...Buffer.from(placeholder)]
-  if (item.type === 'boolean')
+  if (item.type === 'boolean') {
     return bytes.flatMap((byte) => [7, 6, 5, 4, 3, 2, 1, 0].map((bit) => ((byte >> bit) & 1) === 1))
+  }
   if (item.name === LogicalType.date) return bytes.map((byte) => new Date(byte * MS_PER_DAY))
   return item.name === LogicalType.time || item.name === LogicalType.timestamp
     ? bytes.map((byte) => new Date(byte))
@@ -150,8 +152,9 @@ function sizeOf({ name, modifier }: TypeName): readonly [length: number, scale: 
   const digits = modifier < 0 ? 6 : modifier
   if (time !== undefined) return [time + (digits === 0 ? 0 : digits + 1), digits]
   if (name === 'interval') return [49, modifier < 0 ? 6 : modifier & 0xffff]
-  if (name === 'numeric')
+  if (name === 'numeric') {
     return [digitsOfNumeric(modifier)?.precision ?? 131_089, digitsOfNumeric(modifier)?.scale ?? 0]
+  }
   if (modifier >= 0 && (name === 'varchar' || name === 'bpchar')) return [modifier - 4, 0]
   if (modifier >= 0 && (name === 'bit' || name === 'varbit')) return [modifier, 0]
   return JDBC_SIZES.get(name) ?? [2 ** 31 - 1, 0]

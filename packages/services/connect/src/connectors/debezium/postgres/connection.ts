@@ -28,8 +28,9 @@ export class PostgresConnection {
     try {
       return await PostgresConnection.#open(config, replication, tls)
     } catch (error) {
-      if ((mode !== 'prefer' && mode !== 'allow') || !String(error).includes('does not support SSL'))
+      if ((mode !== 'prefer' && mode !== 'allow') || !String(error).includes('does not support SSL')) {
         throw wrapError(error)
+      }
     }
     return await PostgresConnection.#open(config, replication, false).catch((error: unknown) => {
       throw wrapError(error)

@@ -95,8 +95,9 @@ class Capture {
     const tables = new PostgresTables(connection, this.#context)
     const { readsRows, recovers, followsLog } = snapshotPlan(config)
     if (!followsLog) {
-      if (this.#position === null && readsRows)
+      if (this.#position === null && readsRows) {
         yield* readSnapshot(connection, config, tables, await temporarySlot(replication, config))
+      }
       return
     }
     await preparePublication(connection, config, tables)
@@ -104,16 +105,18 @@ class Capture {
     const gap = await this.#findGap(connection, state === 'ready')
     const isLost = gap !== null
     if (isLost) {
-      if (!recovers)
+      if (!recovers) {
         throw new ConfigError(`${gap}. With snapshot.mode=when_needed, the connector reads the tables again`)
+      }
       this.#position = null
     }
     this.#isForeignOffset = false
     if (this.#position === null) {
       if (state === 'lost') await dropSlot(connection, config)
       const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
-      if (!readsRows && !isLost) this.#position = { commit: slot?.lsn ?? 0n, change: null }
-      else {
+      if (!readsRows && !isLost) {
+        this.#position = { commit: slot?.lsn ?? 0n, change: null }
+      } else {
         const start = slot ?? (await temporarySlot(replication, config))
         yield* readSnapshot(connection, config, tables, start)
         if (slot === null) await dropTemporarySlot(replication, config)
@@ -130,8 +133,9 @@ class Capture {
     const slot = this.#config['slot.name']
     if (this.#position === null) return null
     if (!isSlotReady) return `the database has no log any more for the slot ${slot}, so changes are missing`
-    if (await endsBefore(connection, this.#position.commit))
+    if (await endsBefore(connection, this.#position.commit)) {
       return "the database's log ends before the offset, so it was restored or replaced, and new changes would be skipped"
+    }
     // Within one cluster, a slot is ahead only if it has skipped changes of other tables.
     if (!this.#isForeignOffset || this.#context.props['offset.mismatch.strategy'] !== undefined) return null
     if (!(await isSlotAhead(connection, this.#config, this.#position.commit))) return null

@@ -48,8 +48,9 @@ it('resumes from any stored offset without loss or duplicates', async () => {
   const all = await read(begin)
   const ids = (records: readonly SourceRecord[]): unknown[] => records.map(({ key }) => (key as Fields)['id'])
   expect(ids(all)).toEqual(['a', 'b', 'c', 'd'])
-  for (const [at, { offset }] of all.slice(0, 3).entries())
+  for (const [at, { offset }] of all.slice(0, 3).entries()) {
     expect(ids(await read(offset))).toEqual(ids(all.slice(at + 1)))
+  }
   // The database does not send the first transaction again.
   expect(all[3]!.offset).toMatchObject({ lsn_commit: 21, lsn_proc: 9, txId: 6 })
 })

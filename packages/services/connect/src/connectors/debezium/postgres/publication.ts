@@ -59,8 +59,9 @@ async function publish(
   if (!viaRoot || found.pubviaroot === true) return
   // Others may read a publication that the connector does not manage.
   const change = `ALTER PUBLICATION ${name} SET ${option}`
-  if (mode !== 'filtered')
+  if (mode !== 'filtered') {
     throw new ConfigError(`publish.via.partition.root needs a change of the publication: ${change}`)
+  }
   await connection.query(change)
 }
 

@@ -240,7 +240,9 @@ function splitElements(list: string, separators: string): (string | null)[] {
   for (let at = 0; at < list.length; at++) {
     const start = at
     if (list[at] === '"') {
-      for (at++; at < list.length && list[at] !== '"'; at++) if (list[at] === '\\') at++
+      for (at++; at < list.length && list[at] !== '"'; at++) {
+        if (list[at] === '\\') at++
+      }
       words.push(list.slice(start + 1, at).replaceAll(/\\(.)/gs, '$1'))
     } else if (!separators.includes(list[at]!)) {
       while (at < list.length && !separators.includes(list[at]!)) at++

@@ -67,10 +67,11 @@ export class ChunkReader {
     const { columns } = this.#table.captured.layout
     for (const at of this.#sortColumns.filter((one) => columns[one]?.schema.optional ?? columns[one] === null)) {
       const nulls = await this.#select(`${this.#quotedName(at)} IS NULL`, '', 1)
-      if (nulls.length > 0)
+      if (nulls.length > 0) {
         throw new ConfigError(
           `the key column ${this.#quotedName(at)} contains NULL. Specify another column in surrogate-key`,
         )
+      }
     }
     const [row] = await this.#select('true', ' DESC', 1)
     return row === undefined ? null : this.#keyOf(row)

@@ -41,8 +41,9 @@ class Shop {
       )
     this.#tables = { goods: table('goods', ['a', 'b']), signals: table('signals', ['id']) }
     this.#sqlite.exec('CREATE TABLE goods (a, b, small, large, PRIMARY KEY (a, b))')
-    for (let at = 0; at < 30; at++)
+    for (let at = 0; at < 30; at++) {
       this.#sqlite.exec(`INSERT INTO goods VALUES ('${at % 3}', '${at}', 'old', 'large ${at}')`)
+    }
     const columns = COLUMNS.goods.map((name) => ({ name, selected: name, literal }))
     this.#database = {
       names: async () => [
@@ -103,12 +104,14 @@ class Shop {
     for (const { topic, key, value } of this.records.filter((record) => record.topic === 'shop.main.goods')) {
       const [id, after] = [topic + JSON.stringify(key), (value as Fields | null)?.['after'] ?? null]
       const values = Object.values(after ?? {}) as string[]
-      if (after === null) rows.delete(id)
-      else
+      if (after === null) {
+        rows.delete(id)
+      } else {
         rows.set(
           id,
           values.map((one, at) => (one === 'unavailable' ? (rows.get(id)?.[at] ?? one) : one)),
         )
+      }
     }
     return [...rows.values()]
   }

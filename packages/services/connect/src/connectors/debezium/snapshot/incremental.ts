@@ -136,8 +136,9 @@ export class IncrementalSnapshots {
     const names = await database.names()
     const name = names.find((one) => one.join('.') === table)
     const signals = names.find((one) => isSignalTable(config, one))
-    if (name === undefined || signals === undefined)
+    if (name === undefined || signals === undefined) {
       throw new ConfigError('the table or the signal table no longer exists')
+    }
     const chunks = new ChunkReader(database, await database.table(name), filter, surrogateKey)
     const id = randomUUID()
     const into = signals.map(quoteIdentifier).join('.')

@@ -201,12 +201,16 @@ function readQuery(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
   let collations: QueryEvent['collations'] = null
   while (!status.isAtEnd && collations === null) {
     const code = status.uint(1)
-    if (code === SQL_MODE) mode = status.bytes(8).readUInt32LE()
-    else if (code === CATALOG) status.skip(status.uint(1))
-    else if (code === COLLATIONS) {
+    if (code === SQL_MODE) {
+      mode = status.bytes(8).readUInt32LE()
+    } else if (code === CATALOG) {
+      status.skip(status.uint(1))
+    } else if (code === COLLATIONS) {
       const [client, , server] = [status.uint(2), status.uint(2), status.uint(2)]
       collations = { client, server }
-    } else status.skip(STATUS_SIZES[code] ?? Number.POSITIVE_INFINITY)
+    } else {
+      status.skip(STATUS_SIZES[code] ?? Number.POSITIVE_INFINITY)
+    }
   }
   return { kind: 'statement', thread, database, sql, mode, collations, hasFailed: error !== 0 }
 }

@@ -191,7 +191,9 @@ function readDecimal(precision: number, scale: number, cursor: BinlogCursor): st
   const bytes = Buffer.from(cursor.bytes(groups.reduce((size, digits) => size + DECIMAL_SIZES[digits]!, 0)))
   const isNegative = bytes[0]! < 0x80
   bytes[0]! ^= 0x80
-  if (isNegative) for (const [at, byte] of bytes.entries()) bytes[at] = byte ^ 0xff
+  if (isNegative) {
+    for (const [at, byte] of bytes.entries()) bytes[at] = byte ^ 0xff
+  }
   let at = 0
   const digits = groups.map((count) => {
     const size = DECIMAL_SIZES[count]!

@@ -51,17 +51,25 @@ export class Alteration {
   /** Throws a DataError if the clause does not fit the table. */
   clause(tokens: Tokens): void {
     if (tokens.isAt('ADD SYSTEM VERSIONING', 'DROP SYSTEM VERSIONING')) throw new DataError('it has hidden columns')
-    if (tokens.take('ADD')) this.add(tokens)
-    else if (tokens.take('DROP')) this.#drop(tokens)
-    else if (tokens.take('MODIFY')) this.#replace(tokens, false)
-    else if (tokens.take('CHANGE')) this.#replace(tokens, true)
-    else if (tokens.take('RENAME')) this.#rename(tokens)
-    else if (tokens.take('ALTER')) this.#setDefault(tokens)
-    else if (tokens.take('CONVERT TO')) {
+    if (tokens.take('ADD')) {
+      this.add(tokens)
+    } else if (tokens.take('DROP')) {
+      this.#drop(tokens)
+    } else if (tokens.take('MODIFY')) {
+      this.#replace(tokens, false)
+    } else if (tokens.take('CHANGE')) {
+      this.#replace(tokens, true)
+    } else if (tokens.take('RENAME')) {
+      this.#rename(tokens)
+    } else if (tokens.take('ALTER')) {
+      this.#setDefault(tokens)
+    } else if (tokens.take('CONVERT TO')) {
       const charset = parseCharset(tokens)!
       this.#convertedTo = charset === 'default' ? this.#databaseCharset() : charset
       if (this.#charset === this.#oldTable.charset) this.#charset = this.#convertedTo
-    } else this.options(tokens)
+    } else {
+      this.options(tokens)
+    }
   }
 
   options(tokens: Tokens): void {

@@ -94,16 +94,25 @@ function parseLabel(tokens: Tokens): string {
 /** Attributes that change no value are skipped. */
 function readAttribute(tokens: Tokens, column: Draft): void {
   const charset = parseCharset(tokens)
-  if (charset !== null) column.charset = charset === '' ? column.charset : charset
-  else if (tokens.take('ASCII')) column.charset = 'latin1'
-  else if (tokens.take('UNICODE')) column.charset = 'ucs2'
-  else if (tokens.take('BYTE')) column.charset = 'binary'
-  else if (tokens.take('UNSIGNED', 'ZEROFILL')) column.isUnsigned = true
-  else if (tokens.take('NOT NULL')) column.isRequired = true
-  else if (tokens.take('AUTO_INCREMENT')) Object.assign(column, { isRequired: true, isAutoIncremented: true })
-  else if (tokens.take('AS')) column.isGenerated = true
-  else if (tokens.take('DEFAULT')) column.default = parseLiteral(tokens)
-  else {
+  if (charset !== null) {
+    column.charset = charset === '' ? column.charset : charset
+  } else if (tokens.take('ASCII')) {
+    column.charset = 'latin1'
+  } else if (tokens.take('UNICODE')) {
+    column.charset = 'ucs2'
+  } else if (tokens.take('BYTE')) {
+    column.charset = 'binary'
+  } else if (tokens.take('UNSIGNED', 'ZEROFILL')) {
+    column.isUnsigned = true
+  } else if (tokens.take('NOT NULL')) {
+    column.isRequired = true
+  } else if (tokens.take('AUTO_INCREMENT')) {
+    Object.assign(column, { isRequired: true, isAutoIncremented: true })
+  } else if (tokens.take('AS')) {
+    column.isGenerated = true
+  } else if (tokens.take('DEFAULT')) {
+    column.default = parseLiteral(tokens)
+  } else {
     // The token after these may look like an attribute.
     tokens.take('SET', 'REFERENCES', 'CONSTRAINT', 'COLUMN_FORMAT', 'STORAGE', '.')
     tokens.next()

@@ -88,11 +88,17 @@ export class SchemaHistory {
     const parts = Tokens.partsOf(statement.sql, statement.mode)
     // MariaDB's `SET STATEMENT a = 1, b = 2 FOR ...`
     if (parts[0]!.take('SET STATEMENT')) {
-      while (parts.length > 0 && !parts[0]!.take('FOR')) if (parts[0]!.next() === undefined) parts.shift()
+      while (parts.length > 0 && !parts[0]!.take('FOR')) {
+        if (parts[0]!.next() === undefined) parts.shift()
+      }
     }
     const changes = parts.length === 0 ? [] : this.#applyDdl(parts, statement)
     const isDoubtful = statement.hasFailed === true || (statement.mode & SqlMode.oracle) !== 0
-    if (isDoubtful) for (const { type, name } of changes) if (type !== 'TRUNCATE') this.set(name, null)
+    if (isDoubtful) {
+      for (const { type, name } of changes) {
+        if (type !== 'TRUNCATE') this.set(name, null)
+      }
+    }
     return changes
   }
 
@@ -105,10 +111,12 @@ export class SchemaHistory {
       tokens.take('TABLE')
       return [{ type: 'TRUNCATE', name: this.#parseName(tokens, statement) }]
     }
-    if (tokens.take('DATABASE', 'SCHEMA'))
+    if (tokens.take('DATABASE', 'SCHEMA')) {
       return [this.#applyDatabaseDdl(verb as SchemaChange['type'], tokens, isReplaced, statement)]
-    if (tokens.isAt('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL INDEX', 'VECTOR'))
+    }
+    if (tokens.isAt('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL INDEX', 'VECTOR')) {
       return [this.#applyIndexDdl(verb === 'DROP', tokens, statement)]
+    }
     const isSequence = tokens.take('SEQUENCE')
     if (!isSequence && !tokens.take('TABLE', 'TABLES')) return []
     if (verb === 'CREATE') return [this.#create(parts, isSequence, statement)]
@@ -139,7 +147,9 @@ export class SchemaHistory {
     const isNamed = type !== 'ALTER' || !tokens.isAt('DEFAULT', 'CHARACTER', 'CHARSET', 'COLLATE', 'READ', 'ENCRYPTION')
     const name: TableId = [isNamed ? tokens.name() : statement.database, '']
     if (type === 'DROP' || isReplaced) {
-      for (const key of this.#definitions.keys()) if (key.startsWith(this.keyOf(name))) this.#definitions.delete(key)
+      for (const key of this.#definitions.keys()) {
+        if (key.startsWith(this.keyOf(name))) this.#definitions.delete(key)
+      }
       this.set(name, undefined)
     }
     if (type === 'DROP' || (ifNotExists && this.get(name) !== undefined)) return { type, name }
@@ -180,7 +190,9 @@ export class SchemaHistory {
       (part) => part.isAt('RENAME') && !part.isAt('RENAME COLUMN', 'RENAME INDEX', 'RENAME KEY'),
     )
     this.#change(name, statement, (table) => {
-      for (const part of parts) if (!renaming.includes(part)) table.clause(part)
+      for (const part of parts) {
+        if (!renaming.includes(part)) table.clause(part)
+      }
     })
     const last = renaming.at(-1)
     if (last?.take('RENAME TO', 'RENAME AS', 'RENAME =', 'RENAME') !== true) return { type: 'ALTER', name }

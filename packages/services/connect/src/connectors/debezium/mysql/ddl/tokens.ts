@@ -82,9 +82,11 @@ export class Tokens {
     const open: Token[][][] = [[[]]]
     for (const token of flatTokens(sql, mode)) {
       const symbol = token.kind === 'symbol' ? token.text : ''
-      if (symbol === '(') open.push([[]])
-      else if (symbol === ',') open.at(-1)!.push([])
-      else if (symbol !== ';') {
+      if (symbol === '(') {
+        open.push([[]])
+      } else if (symbol === ',') {
+        open.at(-1)!.push([])
+      } else if (symbol !== ';') {
         const one: Token = symbol === ')' && open.length > 1 ? { kind: 'group', text: '', items: open.pop()! } : token
         open.at(-1)!.at(-1)!.push(one)
       }

@@ -21,8 +21,9 @@ export function writtenTables({ sql, mode, database }: Statement): readonly Tabl
     if (end === undefined) {
       end = TABLE_LIST_TERMINATORS.get(keyword)
       if (end === undefined) break
-    } else if (end.test(keyword)) break
-    else if ((kind === 'word' || kind === 'name') && !KEYWORDS.has(keyword)) {
+    } else if (end.test(keyword)) {
+      break
+    } else if ((kind === 'word' || kind === 'name') && !KEYWORDS.has(keyword)) {
       names.push([(isQualified ? names.pop()?.[1] : undefined) ?? database, text])
     }
     isQualified = kind === 'symbol' && text === '.'
