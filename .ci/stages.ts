@@ -221,7 +221,7 @@ export const stages: readonly Stage[] = [
       'docs/runbook.md',
       'interop/project/drill-shop.mjs',
       'packages/app/cli/src/mirror/',
-      'packages/clients/client/src/admin/mirrors/',
+      'packages/clients/platform/src/mirrors/',
     ],
     relatedTo: [...STREAMS, ...SCHEMAS, 'packages/cluster/mirror/', 'packages/services/backup/', 'examples/orders/'],
   }),

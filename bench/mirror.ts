@@ -2,11 +2,13 @@
  * Copies a backlog from Apache Kafka: with a mirror into Ottla, and with Java's MirrorMaker into Apache Kafka.
  * Processor time and memory are those of the receiving side: the target, and MirrorMaker if there is one.
  */
+
 import { spawn } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Admin, Kafka } from '@ottla/client'
+import { Mirrors } from '@ottla/platform'
 import { jars } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
 import { until } from '../interop/harness/process.ts'
@@ -94,7 +96,7 @@ async function copy(kind: ServerKind, source: RunningServer, dir: string): Promi
     await kafka.admin().cluster.describe()
     touchMemory()
     if (kind === 'kafka') programs.unshift(startMirrorMaker(source, target, dir))
-    else await kafka.admin().mirrors.create('bench', { from: source.bootstrap, topics: 'backlog' })
+    else await new Mirrors(kafka).create('bench', { from: source.bootstrap, topics: 'backlog' })
     const sum = (pick: (one: RunningServer) => number): number => programs.reduce((all, one) => all + pick(one), 0)
     let first: { readonly mb: number; readonly ms: number; readonly seconds: number } | null = null
     for (const end = performance.now() + LIMIT_MS; performance.now() < end; await pause(POLL_MS)) {
@@ -151,7 +153,7 @@ async function failover(source: RunningServer, dir: string): Promise<number> {
   const target = await startServer('ottla', dir, false)
   try {
     await using kafka = clientOf(target)
-    const { mirrors } = kafka.admin()
+    const mirrors = new Mirrors(kafka)
     await mirrors.create('bench', { from: source.bootstrap, topics: 'wide' })
     await until('the mirror has all records', LIMIT_MS, async () => {
       const { lag, partitions } = await mirrors.describe('bench')

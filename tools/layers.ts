@@ -84,7 +84,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   'service-kit': {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'client', 'schema'),
+    imports: below('base', 'http', 'protocol', 'client', 'schema', 'net'),
     tests: below('host'),
   },
   // The console needs only what a client can know, so it works with every Kafka cluster.
@@ -115,7 +115,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   registry: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'client', 'schema', 'service-kit'),
+    imports: below('base', 'http', 'client', 'schema', 'service-kit', 'platform'),
     tests: below('testing', 'streams'),
     entryPoints: ['/compatibility', '/enforcement'],
   },
@@ -125,7 +125,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   gateway: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'client', 'schema', 'service-kit'),
+    imports: below('base', 'http', 'protocol', 'client', 'schema', 'service-kit', 'platform'),
     tests: below('testing', 'host'),
     entryPoints: ['/graphql'],
   },
@@ -133,14 +133,14 @@ export const layers: Readonly<Record<string, Layer>> = {
   connect: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'io-node', 'object-store', 'client', 'schema', 'service-kit'),
+    imports: below('base', 'http', 'io-node', 'object-store', 'client', 'schema', 'service-kit', 'platform', 'net'),
     tests: below('testing', 'io-sim'),
     entryPoints: ['/authoring', '/http', '/mirror-maker'],
   },
   sql: {
     level: 5,
     pure: true,
-    imports: below('base', 'client', 'schema', 'streams'),
+    imports: below('base', 'client', 'schema', 'streams', 'platform', 'net'),
     tests: below('testing'),
     entryPoints: ['/client', '/expression', '/vocabulary'],
   },
@@ -148,7 +148,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   'sql-server': {
     level: 6,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'client', 'service-kit', 'sql', 'io-node', 'streams-state'),
+    imports: below('base', 'http', 'protocol', 'client', 'service-kit', 'sql', 'io-node', 'streams-state', 'platform'),
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
@@ -186,7 +186,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   mirror: {
     level: 6,
     pure: true,
-    imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker'),
+    imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker', 'platform'),
     tests: below('server', 'testing'),
     entryPoints: ['/test-support'],
   },
@@ -201,7 +201,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 6,
     pure: false,
     imports: below(...nodeParts, 'io-node', 'object-store', 'client', 'mirror', 'tiering'),
-    tests: below('registry'),
+    tests: below('registry', 'platform'),
     entryPoints: ['/portable', '/test-support'],
   },
   // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
@@ -216,7 +216,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 7,
     pure: false,
     imports: below(...nodeParts, 'server', 'io-node', 'io-sim', 'registry', 'client', 'host', 'project'),
-    tests: below('schema'),
+    tests: below('schema', 'platform'),
     entryPoints: ['/test-support'],
   },
   simulator: {
@@ -243,6 +243,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'server',
       'service-kit',
       'sql-server',
+      'platform',
     ),
     entryPoints: ['/addresses', '/console', '/login', '/process', '/services', '/test-support'],
     tests: below('cli', 'schema', 'testing'),
@@ -280,7 +281,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   ottla: {
     level: 7,
     pure: false,
-    imports: below('cli', 'testing', 'server', 'client', 'connect', 'gateway', 'schema', 'streams', 'web'),
+    imports: below('cli', 'testing', 'server', 'client', 'connect', 'gateway', 'schema', 'streams', 'web', 'platform'),
   },
 }
 

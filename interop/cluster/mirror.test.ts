@@ -1,7 +1,9 @@
 // Ottla mirrors Apache Kafka, and Apache Kafka then opens the directory of the mirror.
+
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Kafka, type MirrorStatus } from '@ottla/client'
+import { Kafka } from '@ottla/client'
+import { type MirrorStatus, Mirrors } from '@ottla/platform'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import type { Driver } from '../harness/drivers/driver.ts'
@@ -38,7 +40,7 @@ async function startMirror(from: string, ...more: string[]) {
   const reach = async (what: string, test: (status: MirrorStatus) => boolean): Promise<MirrorStatus> => {
     await using kafka = new Kafka({ brokers: [target.bootstrap] })
     let last: MirrorStatus | undefined
-    const probe = async () => (test((last = await kafka.admin().mirrors.describe('dr'))) ? last : undefined)
+    const probe = async () => (test((last = await new Mirrors(kafka).describe('dr'))) ? last : undefined)
     return await until(what, LIMIT_MS, probe, () => JSON.stringify(last))
   }
   return { target, mirror, reach }

@@ -2,7 +2,7 @@
 //   serve NAME:CENTS...   places one order for each customer, and runs the services until ctrl-c
 //   books                 prints the decoded contents of the shop's topics as JSON
 import { once } from 'node:events'
-import { readRanges } from '@ottla/client/internal'
+import { readRanges } from '@ottla/client'
 import { NonRetriableError } from 'ottla/client'
 import { analytics } from '../../examples/orders/src/analytics.ts'
 import { addresses, orders, payments, products, reservations, sales } from '../../examples/orders/src/events.ts'

@@ -5,8 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ConsumerRecord, Kafka } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, Kafka, readRanges } from '@ottla/client'
 import {
   bytesToSend,
   decodeValue,

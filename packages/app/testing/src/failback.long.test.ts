@@ -1,10 +1,11 @@
 /** Services keep running while a failback truncates their state topics. */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Kafka, type MirrorSettings } from '@ottla/client'
-import { beginReverse, planReverse } from '@ottla/client/internal'
+import { Kafka } from '@ottla/client'
 import { startSql } from '@ottla/host/services'
+import { beginReverse, type MirrorSettings, Mirrors, planReverse } from '@ottla/platform'
 import { expect, it, onTestFinished } from 'vitest'
 import { type RunningKafka, type StartKafkaOptions, startKafka } from './index.ts'
 
@@ -26,7 +27,7 @@ async function startPair(oldOptions: StartKafkaOptions, nextOptions: StartKafkaO
     settings: Partial<MirrorSettings> = { exclude: '' },
     how: 'failover' | 'promote' = 'failover',
   ): Promise<void> => {
-    const { mirrors } = b.admin()
+    const mirrors = new Mirrors(b)
     await mirrors.create('dr', { from: old.bootstrapServers, topics: '.*', ...settings })
     await expect.poll(async () => (await mirrors.describe('dr')).leftBehind, WAIT).not.toEqual([])
     await expect.poll(() => mirrors.describe('dr'), WAIT).toMatchObject({ lag: 0, problems: [] })
@@ -34,7 +35,7 @@ async function startPair(oldOptions: StartKafkaOptions, nextOptions: StartKafkaO
   }
   const failBack = async (): Promise<void> => {
     await beginReverse(a, 'dr', await planReverse(b, a, 'dr'), { from: next.bootstrapServers })
-    await a.admin().mirrors.promote('dr')
+    await new Mirrors(a).promote('dr')
   }
   return { old, next, a, b, failOver, failBack }
 }

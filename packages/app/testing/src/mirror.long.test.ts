@@ -1,6 +1,8 @@
 /** Mirrors together with the registry, share groups and ACLs. */
-import { Kafka, type MirrorStatus } from '@ottla/client'
+
+import { Kafka } from '@ottla/client'
 import { setShareOffsets } from '@ottla/client/internal'
+import { type MirrorStatus, Mirrors } from '@ottla/platform'
 import { expect, it, vi } from 'vitest'
 import { startKafka } from './index.ts'
 
@@ -28,14 +30,14 @@ it('the registry of the target has the schemas of the source, and takes new ones
   // The target keeps its own time.
   await source.clock.advance('1d')
   await register(source.registryUrl, 'first')
-  await kafka.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders' })
+  await new Mirrors(kafka).create('dr', { from: source.bootstrapServers, topics: 'orders' })
   await vi.waitFor(
     async () => expect(await (await fetch(`${target.registryUrl}/subjects`)).json()).toEqual(['first']),
     LONG_TIMEOUT,
   )
   expect(await (await register(target.registryUrl, 'first')).json()).toMatchObject({ id: 1 })
   expect(await (await register(target.registryUrl, 'second')).text()).toContain('read-only mirror')
-  const { lastContactMs } = await kafka.admin().mirrors.failover('dr')
+  const { lastContactMs } = await new Mirrors(kafka).failover('dr')
   expect(lastContactMs).toBeLessThanOrEqual(target.clock.now())
   const { id } = (await (await register(target.registryUrl, 'second')).json()) as { id: number }
   expect(id).toBeGreaterThan(10_000)
@@ -50,8 +52,8 @@ it('dead letters that were redriven in the source are not redriven again', async
   await fail()
   await a.admin().deadLetters.redrive('billing.dead')
   await fail()
-  await b.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: '.*' })
-  await b.admin().mirrors.promote('dr')
+  await new Mirrors(b).create('dr', { from: source.bootstrapServers, topics: '.*' })
+  await new Mirrors(b).promote('dr')
   expect(await b.admin().deadLetters.redrive('billing.dead')).toMatchObject({ redriven: 1 })
 })
 
@@ -62,7 +64,7 @@ it('a share group resumes at its offsets', async () => {
   await using b = new Kafka({ brokers: target.brokers })
   await a.producer().sendBatch('orders', [{ value: 'a' }, { value: 'b' }])
   await setShareOffsets(a.engine, 'workers', [{ ...ORDERS, offset: 1 }], {})
-  await b.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders', groups: '.*' })
+  await new Mirrors(b).create('dr', { from: source.bootstrapServers, topics: 'orders', groups: '.*' })
   await vi.waitFor(
     async () => expect(await b.admin().groups.committed('workers')).toMatchObject([{ offset: 1 }]),
     LONG_TIMEOUT,
@@ -103,13 +105,13 @@ it('three brokers with authentication copy ACLs, and only an administrator contr
   await admin
     .admin()
     .acls.create([onCluster, { resource: 'topic', name: '_ottla_mirrors', principal, operation: 'write' }])
-  await admin.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders', acls: true })
-  await vi.waitFor(async () => expect(await admin.admin().mirrors.describe('dr')).toMatchObject(hasAll), LONG_TIMEOUT)
+  await new Mirrors(admin).create('dr', { from: source.bootstrapServers, topics: 'orders', acls: true })
+  await vi.waitFor(async () => expect(await new Mirrors(admin).describe('dr')).toMatchObject(hasAll), LONG_TIMEOUT)
   const ofBob = () => admin.admin().acls.list({ principal: 'User:bob' })
   const narrowed = { ...read, name: 'orders', pattern: 'literal' }
   await vi.waitFor(async () => expect(await ofBob()).toMatchObject([narrowed]), LONG_TIMEOUT)
 
-  await expect(eve.admin().mirrors.failover('dr')).rejects.toMatchObject({ code: 'CLUSTER_AUTHORIZATION_FAILED' })
+  await expect(new Mirrors(eve).failover('dr')).rejects.toMatchObject({ code: 'CLUSTER_AUTHORIZATION_FAILED' })
   await expect(eve.producer().send('_ottla_mirrors', { key: 'a', value: '{}' })).rejects.toThrow('Only brokers')
   await a.admin().acls.delete(read)
   await vi.waitFor(async () => expect(await ofBob()).toEqual([]), LONG_TIMEOUT)

@@ -1,6 +1,5 @@
 /** No client waits silently after its topic has changed: it either continues, or reports an error. */
-import { Kafka, type KafkaError } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { Kafka, type KafkaError, readRanges } from '@ottla/client'
 import { expect, it, onTestFinished } from 'vitest'
 import { createLossyTopic } from './index.test-support.ts'
 import { startKafka } from './index.ts'

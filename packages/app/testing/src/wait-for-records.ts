@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { assertOptions, option, sleep } from '@ottla/base'
-import { type ConsumerRecord, type Kafka, KafkaError, type Topic } from '@ottla/client'
-import { deserialize, readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, type Kafka, KafkaError, readRanges, type Topic } from '@ottla/client'
+import { deserialize } from '@ottla/client/internal'
 import { type Duration, msOf } from './duration.ts'
 
 export interface WaitOptions<K = Buffer, V = Buffer> {

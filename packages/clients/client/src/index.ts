@@ -35,8 +35,6 @@ export type { DeadLetterSummary, DeadLetters, ReadDeadLettersOptions } from './a
 export type { GroupDescription, GroupMember } from './admin/group-description.ts'
 export type { Groups, ListedGroup, PlannedOffset, ResetTarget } from './admin/groups.ts'
 export type { LagOptions, PartitionLag } from './admin/lag.ts'
-export type { MirrorPromoteOptions, Mirrors, MirrorWaitOptions } from './admin/mirrors/mirrors.ts'
-export type { MirrorPartitionStatus, MirrorSettings, MirrorStatus } from './admin/mirrors/status.ts'
 export type { ListOffsetsOptions, OffsetPosition, Offsets, PartitionOffset } from './admin/offsets.ts'
 export { type AdminCallOptions, type OneOrMany, PartialError, partial } from './admin/partial.ts'
 export type { PartitionSelection } from './admin/partitions.ts'
@@ -73,7 +71,13 @@ export type { RedriveOptions, RedriveResult } from './dead-letters/redrive.ts'
 export { type TopicPartition } from './engine/call-leaders.ts'
 export type { BrokerInfo, PartitionInfo, TopicInfo } from './engine/metadata.ts'
 export type { ConnectionEvent } from './engine/options.ts'
-export { type ClientErrorName, KafkaError, type KafkaErrorDetails, NonRetriableError } from './errors.ts'
+export {
+  type ClientErrorName,
+  isUnavailableApi,
+  KafkaError,
+  type KafkaErrorDetails,
+  NonRetriableError,
+} from './errors.ts'
 export type { BrokerHealth, ConsumerHealth, Health, HealthOptions } from './health.ts'
 export { Kafka, type KafkaOptions } from './kafka.ts'
 export type { LevelLogger } from './logger.ts'
@@ -86,6 +90,7 @@ export { Producer } from './producer/producer.ts'
 export type { ProducerRecord, RecordOptions, SendOptions } from './producer/record.ts'
 export type { Transaction } from './producer/transaction.ts'
 export type { CommittingGroup, OffsetToCommit } from './producer/transactions.ts'
+export { type PartitionRange, type ReadOptions, readRanges } from './read/read-ranges.ts'
 export type { RegistryOptions } from './registry.ts'
 export {
   type AcknowledgeType,

@@ -3,7 +3,7 @@
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 import { BACKUPS_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
-import { TopicStore } from '@ottla/client/internal'
+import { TopicStore } from './store/topic-store.ts'
 
 export interface BackupReport {
   /** Without credentials. */
@@ -48,8 +48,8 @@ export async function readBackups(kafka: Kafka): Promise<(topic?: TopicIdentity)
       .map(({ url, atMs }) => ({ url, atMs }))
 }
 
-function storeOf({ engine }: Kafka): TopicStore<StoredBackup> {
-  return new TopicStore(engine, { topic: BACKUPS_TOPIC, configs: { 'segment.ms': '86400000' }, partition: 0, parse })
+function storeOf(kafka: Kafka): TopicStore<StoredBackup> {
+  return new TopicStore(kafka, { topic: BACKUPS_TOPIC, configs: { 'segment.ms': '86400000' }, partition: 0, parse })
 }
 
 function parse(json: unknown): StoredBackup {

@@ -1,7 +1,8 @@
 /** The owner, the description and the tags of topics. They are in a compacted topic, so any Kafka can keep them. */
 import { CATALOG_TOPIC } from '@ottla/base/system-topics'
 import { type AdminCallOptions, type Kafka, KafkaError } from '@ottla/client'
-import { TopicStore, topicRights } from '@ottla/client/internal'
+import { TopicStore } from './store/topic-store.ts'
+import { topicRights } from './topic-rights.ts'
 
 const MAX_OWNER_LENGTH = 100
 const MAX_DESCRIPTION_LENGTH = 2000
@@ -40,7 +41,7 @@ function refuse(message: string): never {
 }
 
 function storeOf(kafka: Kafka): TopicStore<CatalogEntry> {
-  return new TopicStore(kafka.engine, {
+  return new TopicStore(kafka, {
     topic: CATALOG_TOPIC,
     configs: { 'segment.ms': '86400000' },
     partition: 0,
@@ -63,7 +64,7 @@ export class TopicCatalog {
   /** By topic, including topics that the user may not describe. */
   async entries(options: AdminCallOptions = {}): Promise<ReadonlyMap<string, CatalogEntry>> {
     // Without new records the store fetches nothing, and would not notice a revoked permission.
-    const rights = await topicRights(this.#kafka.engine, CATALOG_TOPIC).catch((error: unknown) => {
+    const rights = await topicRights(this.#kafka, CATALOG_TOPIC).catch((error: unknown) => {
       if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') return null
       throw error
     })
@@ -92,7 +93,7 @@ export async function readCatalog(kafka: Kafka): Promise<Map<string, CatalogEntr
  */
 export async function writeCatalog(kafka: Kafka, topic: string, given: CatalogEntry): Promise<void> {
   const entry = checkedEntry(given)
-  const { mayAlterConfigs, isMissing } = await topicRights(kafka.engine, topic)
+  const { mayAlterConfigs, isMissing } = await topicRights(kafka, topic)
   // The responding broker may not know a new topic yet.
   if (!mayAlterConfigs && !isMissing) throw authorizationError(`ALTER_CONFIGS for the topic ${topic}`)
   await storeOf(kafka).write(topic, JSON.stringify(entry) === JSON.stringify(NO_ENTRY) ? null : entry)

@@ -1,3 +1,58 @@
+export { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from './audit.ts'
 export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
 export { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
+export {
+  checkHealth,
+  controllersAmong,
+  directoryProblems,
+  type HealthProblem,
+  isCaughtUp,
+  offlineReplicasText,
+  probeQuorum,
+  quorumProblems,
+} from './health.ts'
+export {
+  aclCoverage,
+  aclKey,
+  aclsByKey,
+  aclText,
+  indexAcls,
+  isGrant,
+  isKnownAcl,
+  narrowAcls,
+  parseAclReportEntry,
+  toAclReport,
+} from './mirrors/acl-sets.ts'
+export { type MirrorPromoteOptions, Mirrors, type MirrorWaitOptions, randomProducerIdFloor } from './mirrors/mirrors.ts'
+export {
+  type BrokerReport,
+  brokerReportKey,
+  groupReportKey,
+  type LinkReport,
+  linkReportKey,
+  MirrorReports,
+  type PartitionReport,
+  type ReportedState,
+  reportedName,
+  sharedGrantsKey,
+} from './mirrors/reports.ts'
+export { beginReverse, planReverse, type ReversePlan } from './mirrors/reverse.ts'
+export { describeAclConflict, findRevocations } from './mirrors/revocations.ts'
+export { matchesSourceBatch } from './mirrors/same-batch.ts'
+export { type MirrorPartitionStatus, type MirrorSettings, type MirrorStatus } from './mirrors/status.ts'
+export { type Comparison, comparePartition } from './mirrors/verify.ts'
+export { wholeBatches } from './mirrors/whole-batches.ts'
 export { type RemotePartition, RemoteUsage } from './remote-usage.ts'
+export { prepareCompacted } from './store/compacted-topic.ts'
+export { cappedReplicationFactor } from './store/replication-factor.ts'
+export { TopicLog } from './store/topic-log.ts'
+export { TopicStore } from './store/topic-store.ts'
+export {
+  hasNoSchemas,
+  isAllowedOnCluster,
+  mayAlterCluster,
+  rightsOfTopics,
+  type TopicRights,
+  topicRights,
+  unmaskRefusal,
+} from './topic-rights.ts'

@@ -1,8 +1,8 @@
 import { CpuQuota } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
-import { ResponseBudget } from '@ottla/client/internal'
 import { type Credentials, loginNameOf, principalOf } from '@ottla/http/auth'
 import type { HttpError } from '@ottla/http/light'
+import { ResponseBudget } from '@ottla/net'
 import { RegistryClient } from '@ottla/schema'
 
 const REGISTRY_TTL_MS = 60_000

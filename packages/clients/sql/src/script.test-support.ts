@@ -1,5 +1,4 @@
-import { type ConsumerRecord, Kafka } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, Kafka, readRanges } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'

@@ -1,6 +1,6 @@
 /** One broker's part of a mirror: copying its partitions, reporting their status and, on one broker, metadata sync. */
 import type { Partition } from '@ottla/broker'
-import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName } from '@ottla/client/internal'
+import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName } from '@ottla/platform'
 import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import { Fetchers } from './copy/fetchers.ts'
 import { MirroredPartition } from './copy/mirrored-partition.ts'

@@ -1,7 +1,7 @@
 /** Writes this broker's reports to `_ottla_mirrors`, and reads those of all brokers. */
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import type { Producer } from '@ottla/client'
-import { MirrorReports, prepareCompacted } from '@ottla/client/internal'
+import { MirrorReports, prepareCompacted } from '@ottla/platform'
 import type { MirrorWorld } from './world.ts'
 
 /** Small segments are compacted sooner, which keeps the replay short. */
@@ -19,7 +19,7 @@ export class StatusTopic {
 
   constructor(world: MirrorWorld) {
     this.#world = world
-    this.reports = new MirrorReports(world.local.engine)
+    this.reports = new MirrorReports(world.local)
     this.#producer = world.local.producer({ compression: 'gzip', lingerMs: 0, deliveryTimeoutMs: DELIVERY_TIMEOUT_MS })
   }
 
@@ -33,7 +33,7 @@ export class StatusTopic {
   async catchUp(): Promise<void> {
     const { broker, local } = this.#world
     if (broker.metadata.image.topics.topic(MIRROR_STATUS_TOPIC) === undefined) {
-      await prepareCompacted(local.engine, { topic: MIRROR_STATUS_TOPIC, configs: TOPIC_CONFIGS })
+      await prepareCompacted(local, { topic: MIRROR_STATUS_TOPIC, configs: TOPIC_CONFIGS })
     }
     await this.reports.catchUp()
   }

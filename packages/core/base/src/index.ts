@@ -35,6 +35,7 @@ export {
   readWhole,
   replaceWhole,
 } from './disk.ts'
+export { addToGroup, groupBy } from './group-by.ts'
 export { Heap } from './heap.ts'
 export {
   clientNetworkOf,

@@ -3,8 +3,7 @@
  * record can then tell whether two logs share their history up to an offset.
  */
 import { createHash } from 'node:crypto'
-import type { ConsumerRecord, Kafka } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, type Kafka, readRanges } from '@ottla/client'
 import type { TopicOffset } from './connector.ts'
 
 /** 16 hexadecimal digits. They are stored in file names, ids and offsets, so the algorithm must not change. */

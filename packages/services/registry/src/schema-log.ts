@@ -1,7 +1,7 @@
 /** `_schemas` in a Kafka cluster: reads all records in order, and appends new ones. */
 
 import type { Kafka } from '@ottla/client'
-import { TopicLog } from '@ottla/client/internal'
+import { TopicLog } from '@ottla/platform'
 import { PeerAuthenticator } from '@ottla/service-kit'
 import { TICKET_PREFIX } from './enforcement.ts'
 import { parseProofKey, proofKey, type SchemaRecord } from './records.ts'

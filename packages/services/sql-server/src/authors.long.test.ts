@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Kafka, type KafkaError } from '@ottla/client'
-import { rightsOfTopics } from '@ottla/client/internal'
 import { startSql } from '@ottla/host/services'
 import { openForTest, startCluster } from '@ottla/host/test-support'
+import { rightsOfTopics } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { clientOf, inserts, ORDERS, queriesOf, SALES, SECURED, SOON, setUp } from './servers.test-support.ts'
 
@@ -73,7 +73,7 @@ it('opens internal topics to the prefix sql-, but not to wider patterns', async 
     sasl: { mechanism: 'plain', username: 'bob', password: 'secret' },
   })
   const access = async (names: string[]): Promise<boolean[]> => [
-    ...new Set((await rightsOfTopics(bob.engine, names)).flatMap(({ mayRead, mayWrite }) => [mayRead, mayWrite])),
+    ...new Set((await rightsOfTopics(bob, names)).flatMap(({ mayRead, mayWrite }) => [mayRead, mayWrite])),
   ]
   expect(await access(internal)).toEqual([false])
   expect(await access(['sql-export-20240101-eu'])).toEqual([true])

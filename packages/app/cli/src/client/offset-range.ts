@@ -1,6 +1,5 @@
 /** Parses an offset range in rpk's syntax: `start`, `-10`, `100:200`, `@-1h`, `@2026-02-14:@2026-02-15`. */
-import type { Admin, PartitionOffset, TopicPartition } from '@ottla/client'
-import type { PartitionRange } from '@ottla/client/internal'
+import type { Admin, PartitionOffset, PartitionRange, TopicPartition } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { parseTime } from './offset-position.ts'
 

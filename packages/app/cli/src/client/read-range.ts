@@ -1,7 +1,6 @@
 /** Reads the records of topics as a member of a group, and writes records to standard output. */
 import { once } from 'node:events'
-import type { ConsumerRecord, Kafka } from '@ottla/client'
-import type { ReadOptions } from '@ottla/client/internal'
+import type { ConsumerRecord, Kafka, ReadOptions } from '@ottla/client'
 
 /** How often to check whether the end has been reached. */
 const POLL_INTERVAL_MS = 50

@@ -2,8 +2,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import { parseJson } from '@ottla/base'
-import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
-import { type PartitionRange, readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, type Kafka, KafkaError, type PartitionRange, readRanges } from '@ottla/client'
 import {
   decodeValue,
   detectSchema,

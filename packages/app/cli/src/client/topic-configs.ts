@@ -1,5 +1,4 @@
-import { type ConfigEntry, type Kafka, partial } from '@ottla/client'
-import { isUnavailableApi } from '@ottla/client/internal'
+import { type ConfigEntry, isUnavailableApi, type Kafka, partial } from '@ottla/client'
 import { note } from './print.ts'
 
 /** The configs by topic. Those that the cluster does not reveal are omitted with a note. */

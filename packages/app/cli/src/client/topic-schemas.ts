@@ -7,8 +7,8 @@ import {
   KafkaError,
   type Producer,
   type ProducerRecord,
+  readRanges,
 } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
 import { defaultRegistry } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import {

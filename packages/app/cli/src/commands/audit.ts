@@ -1,8 +1,8 @@
 /** `ottla audit`: who has produced and consumed what. */
 import { parseDuration } from '@ottla/base'
 import { type Kafka, KafkaError } from '@ottla/client'
-import { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
+import { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { parseTime } from '../client/offset-position.ts'

@@ -1,6 +1,7 @@
 import type { KeySummary } from '@ottla/backup'
 import { Kafka, string, topic } from '@ottla/client'
 import { startRegistry } from '@ottla/host/services'
+import { Mirrors } from '@ottla/platform'
 import { RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
@@ -137,5 +138,5 @@ it('mirror reverse does not discard keys that only the old source has', async ()
   await output('mirror', 'failover', 'dr', '--yes', ...at)
   await kafka.producer().send(DEKS, { key: 'b', value: 'not copied' })
   expect((await run('mirror', 'reverse', 'dr', '--yes', ...at)).err).toContain('Add --save')
-  expect(await kafka.admin().mirrors.list()).toEqual([])
+  expect(await new Mirrors(kafka).list()).toEqual([])
 })

@@ -1,7 +1,7 @@
 /** `ottla cluster elect-unclean`: gives partitions a leader again if all their in-sync replicas are lost. */
 import type { Kafka } from '@ottla/client'
-import { checkHealth } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
+import { checkHealth } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'

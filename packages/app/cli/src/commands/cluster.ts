@@ -1,9 +1,9 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
 
 import { formatAddress } from '@ottla/base'
-import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
-import { checkHealth, type HealthProblem, isUnavailableApi } from '@ottla/client/internal'
+import { isUnavailableApi, type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { checkHealth, type HealthProblem } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { formatDuration, note, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'

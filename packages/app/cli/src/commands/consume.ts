@@ -2,8 +2,7 @@
 
 import { KEY_WINDOW_TYPES, type KeyWindowType } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
-import type { ConsumerRecord, TopicPartition } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, readRanges, type TopicPartition } from '@ottla/client'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'

@@ -1,6 +1,5 @@
 /** `ottla copy`: records from one topic to another, also between clusters. */
-import type { Kafka } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type Kafka, readRanges } from '@ottla/client'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'

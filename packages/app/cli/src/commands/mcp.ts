@@ -1,12 +1,13 @@
 /** `ottla mcp`: an MCP server for any Kafka cluster. */
 import { MetricRegistry } from '@ottla/base'
 import { Kafka } from '@ottla/client'
-import { fetchControlResources, hasNoSchemas } from '@ottla/client/internal'
+import { fetchControlResources } from '@ottla/client/internal'
 import { Console, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
 import { hasCredentials, ServiceLogin } from '@ottla/host/login'
 import { CliError, ottlaCommand, ShutdownSignal, VERSION } from '@ottla/host/process'
 import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
+import { hasNoSchemas } from '@ottla/platform'
 import { Masks, RegistryClient } from '@ottla/schema'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
@@ -97,7 +98,7 @@ async function serve(options: Options): Promise<void> {
   })
   const masks = new Masks(new RegistryClient(registry), () => clock.monotonic())
   const hasTags: McpOptions['hasTags'] = async (topics) => {
-    const source = { schema: null, hasNoSchemas: await hasNoSchemas(kafka.engine) }
+    const source = { schema: null, hasNoSchemas: await hasNoSchemas(kafka) }
     const all = topics.flatMap((topic) => PARTS.map((part) => masks.of({ ...source, topics: [topic], part })))
     return (await Promise.all(all)).some(({ isNeeded }) => isNeeded)
   }

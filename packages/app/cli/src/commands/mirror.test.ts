@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
+import { Mirrors } from '@ottla/platform'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { output, run, runWith } from '../commands.test-support.ts'
@@ -68,7 +69,7 @@ it('counts the topics of a new mirror despite a warning, whose advice silences i
   await using source = await startKafka({ topics: ['orders', '__reserved', 'connect-configs'] })
   await using target = await startKafka()
   await using kafka = new Kafka({ brokers: target.brokers })
-  const { mirrors } = kafka.admin()
+  const mirrors = new Mirrors(kafka)
   const stored = mirrors.stored.bind(mirrors)
   const prototype = Object.getPrototypeOf(mirrors) as typeof mirrors
   // The whole first synchronization happens after the command has read the configs, and before it reads the reports.

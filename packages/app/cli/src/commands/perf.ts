@@ -1,8 +1,7 @@
 /** `ottla perf`: measures produce and consume throughput. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CompressionName, Kafka } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type CompressionName, type Kafka, readRanges } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'

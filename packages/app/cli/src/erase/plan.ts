@@ -4,9 +4,8 @@ import { erasePersonFromBackup } from '@ottla/backup'
 import type { Pattern } from '@ottla/base/pattern'
 import { BACKUPS_TOPIC, PERSON_KEY_TOPIC, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
-import { rightsOfTopics } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
-import { readBackups } from '@ottla/platform'
+import { Mirrors, readBackups, rightsOfTopics } from '@ottla/platform'
 import { PERSON_KEY_MS, personOf, type RegistryClient } from '@ottla/schema'
 import { pluralize } from '../client/print.ts'
 import { withStore } from '../commands/backup.ts'
@@ -79,7 +78,7 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
   if (scope.clusters['kafka-cluster'] !== clusterId) {
     throw new CliError('the registry belongs to another cluster. Name both, with --brokers and --registry')
   }
-  const { topicStates } = await kafka.admin().mirrors.stored()
+  const { topicStates } = await new Mirrors(kafka).stored()
   const mirrored = [...topicStates].filter(([, mark]) => mark.writableTopicId === undefined)
   const sources = new Map(mirrored.map(([topic, { from }]) => [topic, from]))
   if (sources.has(PERSON_KEY_TOPIC)) {
@@ -127,7 +126,7 @@ async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<St
   const { kafka } = cluster
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).sort()
   const chosen = names.filter((name) => topicPolicy(name).erase !== 'skip' && topics?.matches(name) === true)
-  const rights = chosen.length === 0 ? [] : await rightsOfTopics(kafka.engine, chosen)
+  const rights = chosen.length === 0 ? [] : await rightsOfTopics(kafka, chosen)
   const readable = chosen.filter((_, at) => rights[at]!.mayRead)
   const found = await search(kafka, readable, id)
   const steps: Step[] = []
@@ -186,7 +185,7 @@ async function backupSteps(
       })
     steps.push({ kind: 'backup', place, action: "erase the person's keys", run, remains: UNENCRYPTED_REMAINS })
   }
-  const [backupTopicRights] = await rightsOfTopics(kafka.engine, [BACKUPS_TOPIC])
+  const [backupTopicRights] = await rightsOfTopics(kafka, [BACKUPS_TOPIC])
   if (!backupTopicRights!.mayRead && !backupTopicRights!.isMissing) {
     return [
       ...steps,

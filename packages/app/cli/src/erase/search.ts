@@ -1,6 +1,5 @@
 /** Finds the records whose key is the id of a person. */
-import type { Kafka } from '@ottla/client'
-import { type PartitionRange, readRanges } from '@ottla/client/internal'
+import { type Kafka, type PartitionRange, readRanges } from '@ottla/client'
 import { Progress } from '../client/progress.ts'
 
 export interface KeyMatches {

@@ -1,8 +1,9 @@
 /** Helpers shared by the `ottla mirror` subcommands. */
 import { parseProperties } from '@ottla/base'
-import type { Kafka, MirrorStatus } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import { namesBrokers } from '@ottla/client/internal'
 import { readConfigFile } from '@ottla/io-node/config-providers'
+import type { MirrorStatus } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 

@@ -1,5 +1,5 @@
 /** Prints what a switch loses or leaves behind. */
-import type { MirrorStatus } from '@ottla/client'
+import type { MirrorStatus } from '@ottla/platform'
 import { escapeControls, print } from '../client/print.ts'
 
 export function printList(title: string, lines: readonly string[]): void {

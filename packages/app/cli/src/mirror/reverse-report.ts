@@ -1,7 +1,7 @@
 /** Lists the effects of `ottla mirror reverse` beyond the removed records. */
 import { isKeyTopic, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import type { Kafka } from '@ottla/client'
-import { aclText, describeAclConflict, type ReversePlan, readRanges } from '@ottla/client/internal'
+import { type Kafka, readRanges } from '@ottla/client'
+import { aclText, describeAclConflict, type ReversePlan } from '@ottla/platform'
 import { printList } from './losses.ts'
 
 export async function printDependentState(oldSource: Kafka, plan: ReversePlan): Promise<void> {

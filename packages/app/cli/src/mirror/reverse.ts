@@ -2,9 +2,9 @@
 
 import { open, rm } from 'node:fs/promises'
 import { isKeyTopic } from '@ottla/base/system-topics'
-import type { Kafka } from '@ottla/client'
-import { beginReverse, planReverse, type ReversePlan, readRanges } from '@ottla/client/internal'
+import { type Kafka, readRanges } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { beginReverse, Mirrors, planReverse, type ReversePlan } from '@ottla/platform'
 import type { Command } from 'commander'
 import { resolveCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
@@ -39,7 +39,7 @@ export function addReverse(command: Command): void {
       const from = ((await resolveCluster(options)).options.brokers as readonly string[]).join(',')
       const connection = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
       await withKafka(options, async (current) => {
-        await withSourceKafka(await current.admin().mirrors.describe(name), options, async (oldSource) => {
+        await withSourceKafka(await new Mirrors(current).describe(name), options, async (oldSource) => {
           const plan = await planReverse(current, oldSource, name)
           await printDivergentRecords(oldSource, plan.extra)
           await printDependentState(oldSource, plan)
@@ -55,7 +55,7 @@ export function addReverse(command: Command): void {
           }
           const begin = () => beginReverse(oldSource, name, plan, { from, ...Object.fromEntries(connection) })
           await beginAndSave(oldSource, name, plan, begin, options.save)
-          await oldSource.admin().mirrors.resume(name)
+          await new Mirrors(oldSource).resume(name)
           print(`the old source now has the mirror ${name} of this cluster\n`)
           note(`\`ottla mirror status ${name} -b OLD-SOURCE\` shows its progress.`)
         })

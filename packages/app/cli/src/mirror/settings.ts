@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseSize } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { DEFAULT_MIRROR_EXCLUDE } from '@ottla/base/system-topics'
-import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { type MirrorSettings, type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { escapeControls, note, pluralize, print } from '../client/print.ts'
@@ -47,19 +48,19 @@ export function addSettings(command: Command): void {
     async (name: string, options: SettingsOptions) => {
       const changes = changesOf(options)
       if (Object.keys(changes).length === 0) throw new CliError('name a setting to change', { exitCode: 2 })
-      await withKafka(options, (kafka) => kafka.admin().mirrors.update(name, changes))
+      await withKafka(options, (kafka) => new Mirrors(kafka).update(name, changes))
       print(`changed the mirror ${name}\n`)
     },
   )
   mirrorSubcommand(command, 'pause', 'pauses replication; the topics stay read-only').action(
     async (name: string, options: ClusterOptions) => {
-      await withKafka(options, (kafka) => kafka.admin().mirrors.pause(name))
+      await withKafka(options, (kafka) => new Mirrors(kafka).pause(name))
       print(`paused the mirror ${name}\n`)
     },
   )
   mirrorSubcommand(command, 'resume', 'resumes a paused mirror or cancels a promotion').action(
     async (name: string, options: ClusterOptions) => {
-      await withKafka(options, (kafka) => kafka.admin().mirrors.resume(name))
+      await withKafka(options, (kafka) => new Mirrors(kafka).resume(name))
       print(`resumed the mirror ${name}\n`)
     },
   )
@@ -121,7 +122,7 @@ export function changesOf({
 
 /** A mirror whose source cannot be read is removed again, so that the corrected command can be repeated. */
 async function create(kafka: Kafka, name: string, settings: MirrorSettings): Promise<void> {
-  const { mirrors } = kafka.admin()
+  const mirrors = new Mirrors(kafka)
   await mirrors.create(name, settings)
   const isReported = ({ lastContactMs, problems, warnings, partitions }: MirrorStatus): boolean =>
     problems.length + warnings.length > 0 || (lastContactMs !== null && partitions.length > 0)

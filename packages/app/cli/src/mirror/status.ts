@@ -1,5 +1,5 @@
 /** `ottla mirror status`. */
-import type { MirrorPartitionStatus, MirrorStatus } from '@ottla/client'
+import { type MirrorPartitionStatus, type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import {
@@ -21,7 +21,7 @@ export function addStatus(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla mirror status dr -o json')
     .action(async (name: string | undefined, options: ClusterOptions & OutputOptions) => {
       const all = await withKafka(options, async (kafka) => {
-        const { mirrors } = kafka.admin()
+        const mirrors = new Mirrors(kafka)
         return name === undefined ? await mirrors.list() : [await mirrors.describe(name)]
       })
       const { output } = options

@@ -1,7 +1,9 @@
 /** `ottla mirror promote`, `failover` and `delete`. */
+
 import { parseDuration } from '@ottla/base'
-import type { Kafka, MirrorStatus } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
@@ -39,7 +41,7 @@ export function addSwitch(command: Command): void {
     .option('-y, --yes', 'do not ask for confirmation')
     .action(async (name: string, options: SwitchOptions) => {
       await withKafka(options, async (kafka) => {
-        const { mirrors } = kafka.admin()
+        const mirrors = new Mirrors(kafka)
         if (!(await confirmStop(await mirrors.describe(name), options))) return
         printStop(await mirrors.failover(name, { onStatus: createWaitReporter() }))
       })
@@ -48,7 +50,7 @@ export function addSwitch(command: Command): void {
     .option('-y, --yes', 'do not ask for confirmation')
     .action(async (name: string, options: SwitchOptions) => {
       await withKafka(options, async (kafka) => {
-        const { mirrors } = kafka.admin()
+        const mirrors = new Mirrors(kafka)
         await confirmStop(await mirrors.describe(name), options)
         await mirrors.delete(name, { onStatus: createWaitReporter() })
         print(`deleted the mirror ${name}. Its topics stay, and accept writes\n`)
@@ -62,7 +64,7 @@ async function promote(
   { dryRun, acceptGaps = false }: SwitchOptions,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const { mirrors } = kafka.admin()
+  const mirrors = new Mirrors(kafka)
   if (dryRun === true) {
     const status = await mirrors.describe(name)
     print(`${lagText(status)}.\n`)

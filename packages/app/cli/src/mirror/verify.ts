@@ -1,7 +1,8 @@
 /** `ottla mirror verify`. */
-import type { Kafka, MirrorStatus } from '@ottla/client'
-import { type Comparison, comparePartition } from '@ottla/client/internal'
+
+import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { type Comparison, comparePartition, type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { withKafka } from '../client/cluster.ts'
 import { escapeControls, note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
@@ -16,7 +17,7 @@ export function addVerify(command: Command): void {
     withSource(mirrorSubcommand(command, 'verify', 'compares the checksums of all batches on both sides')),
   ).action(async (name: string, options: SourceOptions & OutputOptions) => {
     const { rows, problems } = await withKafka(options, async (kafka) => {
-      const status = await kafka.admin().mirrors.describe(name)
+      const status = await new Mirrors(kafka).describe(name)
       return {
         problems: problemsOf(status),
         rows: await withSourceKafka(status, options, (source) => compare(source, kafka, status)),
@@ -106,7 +107,7 @@ async function compare(source: Kafka, mirror: Kafka, status: MirrorStatus) {
   const work = async (): Promise<void> => {
     for (const [at, range] of next) {
       const to = Math.min(range.to, range.sourceEnd)
-      const result = await comparePartition({ source: source.engine, mirror: mirror.engine }, { ...range, to })
+      const result = await comparePartition({ source, mirror }, { ...range, to })
       if (to < range.to) result.difference ??= { offset: to, reason: 'the source ends here, and the mirror has more' }
       if (range.isStopped && range.notCopied > 0) {
         result.difference ??= { offset: to, reason: 'the mirror has stopped here, and the source has more' }

@@ -1,12 +1,11 @@
 /** Statements that go to a SQL server, so that declarations and persistent queries outlive the command. */
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { topicRights } from '@ottla/client/internal'
 import { defaultSql } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
+import { topicRights } from '@ottla/platform'
 import { Catalog, type Environment, type Outcome, Query, SqlError, type Statement, withSetting } from '@ottla/sql'
 import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
-
 import { type ClusterOptions, propertiesOf, resolveCluster } from '../client/cluster.ts'
 import { note } from '../client/print.ts'
 import { CONSOLE_URLS } from '../client/properties.ts'
@@ -30,7 +29,7 @@ export async function serverFor(
   onNote: (message: string) => void = note,
 ): Promise<SqlClient | null> {
   if (options.server === false) return null
-  const { isMissing, mayRead } = await topicRights(kafka.engine, SQL_COMMANDS_TOPIC).catch(() => FALLBACK_TOPIC_RIGHTS)
+  const { isMissing, mayRead } = await topicRights(kafka, SQL_COMMANDS_TOPIC).catch(() => FALLBACK_TOPIC_RIGHTS)
   if (isMissing && !hasChanges && options.server === undefined) return null
   const explicitUrl = options.server ?? (await propertiesOf(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
   const url = explicitUrl ?? defaultSql()

@@ -4,8 +4,7 @@
  */
 import { forEachConcurrently } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
-import { type Kafka, KafkaError, partial } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type Kafka, KafkaError, partial, readRanges } from '@ottla/client'
 import { reportOf, reportTopic } from '@ottla/console/streams-reports'
 
 /** Each thread's last record is a tombstone, so the last report lies further back. */

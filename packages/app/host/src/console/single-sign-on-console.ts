@@ -1,9 +1,9 @@
 /** One cluster of `ottla console` with single sign-on. It has no Kafka account, and connects only as its users. */
 import type { Clock, IpNetwork, Logger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
-import { mayAlterCluster } from '@ottla/client/internal'
 import { type Console, type Rights, sendPage } from '@ottla/console'
 import { Authenticator, type Grant, unverifiedClaims } from '@ottla/http/auth'
+import { mayAlterCluster } from '@ottla/platform'
 import type { OidcSettings } from '@ottla/server'
 import { unlessRejected } from '@ottla/service-kit'
 import type { FetchHandler } from '../http/server.ts'
@@ -93,7 +93,7 @@ async function verifyAtCluster(
   { identity }: Grant,
 ): Promise<TokenUser | null> {
   await using kafka = new Kafka({ ...cluster, sasl: bearerSasl(async () => token) })
-  const isAdministrator = await unlessRejected(mayAlterCluster(kafka.engine).then((isAllowed) => isAllowed === true))
+  const isAdministrator = await unlessRejected(mayAlterCluster(kafka).then((isAllowed) => isAllowed === true))
   if (isAdministrator === null) return null
   const name = unverifiedClaims(token)?.[userClaim] ?? identity[userClaim]
   return {

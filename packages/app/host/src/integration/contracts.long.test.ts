@@ -1,9 +1,11 @@
 /** One data contract in each part that reads or writes records with a schema. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Ottla, output, removeScratch, run, runWith, scratchDir } from '@ottla/cli/test-support'
 import { Kafka } from '@ottla/client'
 import { converterOf } from '@ottla/connect'
+import { Mirrors } from '@ottla/platform'
 import { personOf, RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
@@ -235,7 +237,7 @@ it('a mirror has the keys, and an erasure reaches it', async () => {
   await declare('mirrored', { ...HIDE, type: 'ENCRYPT_PERSON', params: { ...KEY, 'encrypt.person.field': 'id' } })
   await using target = await startKafka({ registry: true })
   await using kafka = new Kafka({ brokers: target.brokers })
-  await kafka.admin().mirrors.create('copy', { from: at.kafka, topics: 'mirrored' })
+  await new Mirrors(kafka).create('copy', { from: at.kafka, topics: 'mirrored' })
   const copyIs = (expected: object): Promise<void> =>
     vi.waitFor(
       async () => {

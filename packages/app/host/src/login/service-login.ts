@@ -8,9 +8,9 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { IpNetwork } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
-import { rightsOfTopics, type TopicRights, topicRights } from '@ottla/client/internal'
 import { HttpError, jsonResponse } from '@ottla/http'
 import { Authenticator, type Credentials, principalOf, type Verify } from '@ottla/http/auth'
+import { rightsOfTopics, type TopicRights, topicRights } from '@ottla/platform'
 import { NodeClock, networksOf } from '@ottla/server'
 import { ClientPool, unlessRejected } from '@ottla/service-kit'
 import { auditExports } from '../console/export-audit.ts'
@@ -154,7 +154,7 @@ function verifyAtCluster(clients: ClientPool, topic: string): Verify<ServiceUser
   const verify = async (credentials: Credentials): Promise<ServiceUser | null> => {
     // A pooled connection would stay authenticated after a password change.
     await using kafka = clients.connect(credentials)
-    const rights = await unlessRejected(topicRights(kafka.engine, topic))
+    const rights = await unlessRejected(topicRights(kafka, topic))
     return (
       rights && {
         principal: principalOf(credentials),
@@ -171,6 +171,6 @@ function rightsLookup(clients: ClientPool, credentials: Credentials, address: st
   return async (topics: readonly string[]): Promise<TopicRights[]> => {
     using caller = await clients.acquire(credentials, address)
     if (caller === null) throw new HttpError(401, 'The cluster no longer accepts these credentials')
-    return await rightsOfTopics(caller.kafka.engine, topics)
+    return await rightsOfTopics(caller.kafka, topics)
   }
 }

@@ -1,6 +1,6 @@
 import { isManagedTopic } from '@ottla/base/system-topics'
 import { type Acl, KafkaError } from '@ottla/client'
-import { mayAlterCluster } from '@ottla/client/internal'
+import { mayAlterCluster } from '@ottla/platform'
 import { formatAcl } from '../acl-words.ts'
 import type { Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
@@ -35,7 +35,7 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
   if (isPruned) planDeletions(existing, desired, draft)
   if (!draft.changes.some(({ kind }) => kind === 'acl')) return
   // CreateAcls and DeleteAcls have no validate-only mode.
-  if ((await mayAlterCluster(draft.kafka.engine)) === false) {
+  if ((await mayAlterCluster(draft.kafka)) === false) {
     throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'changing ACLs needs the permission ALTER for the cluster')
   }
 }

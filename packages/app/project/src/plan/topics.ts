@@ -3,6 +3,7 @@ import { didYouMean } from '@ottla/base/similar'
 import { isManagedTopic, MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError, PartialError, partial, type TopicInfo } from '@ottla/client'
 import { topicConfigs } from '@ottla/metadata'
+import { Mirrors } from '@ottla/platform'
 import type { DeclaredTopic, Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
@@ -50,7 +51,7 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
 /** Maps each read-only mirror topic to its mirror, which would undo any changes to the topic. */
 async function mirrorTopics({ kafka, notes }: Draft): Promise<Map<string, string>> {
   try {
-    const { topicStates } = await kafka.admin().mirrors.stored()
+    const { topicStates } = await new Mirrors(kafka).stored()
     return new Map(
       [...topicStates].flatMap(([topic, mark]) => (mark.writableTopicId === undefined ? [[topic, mark.mirror]] : [])),
     )

@@ -4,7 +4,6 @@ import { Cluster } from './cluster.ts'
 import { Configs } from './configs.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { Groups } from './groups.ts'
-import { Mirrors } from './mirrors/mirrors.ts'
 import { Offsets } from './offsets.ts'
 import { Quotas } from './quotas.ts'
 import { Replicas } from './replicas.ts'
@@ -34,7 +33,6 @@ export class Admin {
   readonly quotas: Quotas
   readonly users: Users
   readonly tokens: Tokens
-  readonly mirrors: Mirrors
 
   /** @internal */
   constructor(engine: Engine) {
@@ -50,6 +48,5 @@ export class Admin {
     this.quotas = new Quotas(engine)
     this.users = new Users(engine)
     this.tokens = new Tokens(engine)
-    this.mirrors = new Mirrors(engine)
   }
 }

@@ -1,6 +1,6 @@
+import { groupBy } from '@ottla/base'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
-import { groupBy } from '../group-by.ts'
 import { type AdminCallOptions, type OneOrMany, toArray } from './partial.ts'
 
 /** A topic name selects all partitions of the topic. */

@@ -1,8 +1,8 @@
 import { Offsets } from '../admin/offsets.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
-import { committedRecords } from '../store/committed-records.ts'
-import { LEDGER_KEY, SAMPLE_RECORDS, SMALL_BATCH_LIMITS } from './ledger.ts'
+import { committedRecords, SMALL_BATCH_LIMITS } from '../read/committed-records.ts'
+import { LEDGER_KEY, SAMPLE_RECORDS } from './ledger.ts'
 
 const READ_TIMEOUT_MS = 10_000
 

@@ -6,25 +6,23 @@
  * recreated has another id, so old entries do not count for it. A mirrored or restored topic has another id too, and
  * inherits the entries of its source up to the offsets that were copied (`LedgerHandover`).
  */
-import { LEDGER_HANDOVER_PREFIX, type LedgerHandover } from '@ottla/base'
-import type { BatchLimits, MirrorTopicState } from '@ottla/protocol'
-import { Mirrors } from '../admin/mirrors/mirrors.ts'
+
+import { groupBy, LEDGER_HANDOVER_PREFIX, type LedgerHandover } from '@ottla/base'
+import { type MirrorTopicState, mirrorConfigsOf } from '@ottla/protocol'
+import { Configs } from '../admin/configs.ts'
 import { type AdminCallOptions, partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
-import { groupBy } from '../group-by.ts'
 import type { ProducerRecord } from '../producer/record.ts'
-import type { Range } from '../store/committed-records.ts'
-import { TopicReader } from '../store/topic-reader.ts'
+import { type Range, SMALL_BATCH_LIMITS } from '../read/committed-records.ts'
+import { TopicReader } from '../read/topic-reader.ts'
 import { ledgerTopicOf } from './headers.ts'
 
 /** The first offset, and the offset after the last one. */
 export type Span = readonly [from: number, to: number]
 
-/** Bounds the time for which one hostile batch can block the console. */
-export const SMALL_BATCH_LIMITS: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
 /** The key of an entry or of a handover. */
 export const LEDGER_KEY: RegExp = /^(?:[\w-]{22}\/\d+\/\d+|handover\/[\w-]{16,22})$/
 /** A topic that begins with this many other keys is not a ledger. It gets no handover, so redrives must refuse it. */
@@ -170,7 +168,9 @@ export class Ledger {
   async #findSource(): Promise<MirrorTopicState | null> {
     const { id, name } = this.#topicInfo
     try {
-      const topicState = (await new Mirrors(this.#engine).stored(this.#options)).topicStates.get(name)
+      const [defaults] = await new Configs(this.#engine).describe({ type: 'broker', name: '' }, this.#options)
+      const { topicStates } = mirrorConfigsOf(defaults!.entries.map((entry) => [entry.name, entry.value ?? '']))
+      const topicState = topicStates.get(name)
       return topicState !== undefined && (topicState.writableTopicId ?? id) === id ? topicState : null
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error

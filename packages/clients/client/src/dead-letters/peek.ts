@@ -13,9 +13,9 @@ import type { AdminCallOptions } from '../admin/partial.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
-import type { Range } from '../store/committed-records.ts'
+import { type Range, SMALL_BATCH_LIMITS } from '../read/committed-records.ts'
 import { failureOf } from './headers.ts'
-import { type Ledger, SMALL_BATCH_LIMITS } from './ledger.ts'
+import type { Ledger } from './ledger.ts'
 
 const MAX_HEADERS = 1000
 const PEEK_BYTES = 256 * 1024

@@ -3,7 +3,7 @@ import { Offsets } from '../admin/offsets.ts'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import type { Engine } from '../engine/engine.ts'
-import { committedRecords, type Range } from '../store/committed-records.ts'
+import { committedRecords, type Range } from '../read/committed-records.ts'
 import { type Failure, failureOf } from './headers.ts'
 
 /** A record of a dead letter topic. `partition` and `offset` are its position in that topic. */

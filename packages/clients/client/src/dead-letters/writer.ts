@@ -10,7 +10,7 @@ import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
 import type { ProducerRecord } from '../producer/record.ts'
 import type { Transaction } from '../producer/transaction.ts'
-import type { Range } from '../store/committed-records.ts'
+import type { Range } from '../read/committed-records.ts'
 import type { Ledger, Span } from './ledger.ts'
 
 /** A dead letter to redrive. */

@@ -10,8 +10,11 @@ import {
 } from '@ottla/protocol'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { anyBroker, callLeaders, controller, Engine, groupCoordinator, leaderOf, nodeWorld } from '../internal.ts'
+import { nodeWorld } from '../node-world.ts'
+import { callLeaders } from './call-leaders.ts'
 import { parseAddress } from './channels.ts'
+import { anyBroker, controller, groupCoordinator, leaderOf } from './destination.ts'
+import { Engine } from './engine.ts'
 
 describe('the engine with a real node', () => {
   let kafka: RunningKafka

@@ -1,4 +1,4 @@
-import { ZERO_UUID } from '@ottla/base'
+import { groupBy, ZERO_UUID } from '@ottla/base'
 import {
   AddOffsetsToTxnRequestType,
   AddPartitionsToTxnRequestType,
@@ -12,7 +12,6 @@ import {
 import { groupCoordinator, transactionCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
-import { groupBy } from '../group-by.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 
 /**

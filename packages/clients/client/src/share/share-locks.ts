@@ -1,4 +1,4 @@
-import { addToGroup } from '../group-by.ts'
+import { addToGroup } from '@ottla/base'
 import type { SharePartition } from './share-session.ts'
 
 interface Lock {

@@ -1,4 +1,4 @@
-import { sleep, type Uuid } from '@ottla/base'
+import { addToGroup, groupBy, sleep, type Uuid } from '@ottla/base'
 import {
   ErrorCode,
   type ShareAcknowledgeRequest,
@@ -14,7 +14,6 @@ import type { ConsumerRecord } from '../consumer/record.ts'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
-import { addToGroup, groupBy } from '../group-by.ts'
 import { Acknowledge, acquiredIn } from './acquired.ts'
 import { isPermanentPartitionError } from './partition-errors.ts'
 import { ShareLocks } from './share-locks.ts'

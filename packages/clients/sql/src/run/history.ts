@@ -1,6 +1,5 @@
 import type { Uuid } from '@ottla/base'
-import type { Kafka, PartitionOffset } from '@ottla/client'
-import type { PartitionRange } from '@ottla/client/internal'
+import type { Kafka, PartitionOffset, PartitionRange } from '@ottla/client'
 import type { Start } from '../language/syntax.ts'
 
 /** The log start offset and last stable offset of each partition of a topic. */

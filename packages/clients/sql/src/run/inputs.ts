@@ -1,7 +1,6 @@
 /** Finds the sources of a query. The columns of an undeclared topic come from its last records. */
 import { after } from '@ottla/base'
-import type { ConsumerRecord } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, readRanges } from '@ottla/client'
 import type { Catalog } from '../catalog/catalog.ts'
 import { ambiguousName, type Column, isTyped, type Source, undeclaredSource } from '../catalog/source.ts'
 import type { Select, Value } from '../language/syntax.ts'

@@ -1,5 +1,7 @@
 /** Decides for a statement whether classified fields are masked. */
-import { hasNoSchemas, sampleTopic, unmaskRefusal } from '@ottla/client/internal'
+
+import { sampleTopic } from '@ottla/client/internal'
+import { hasNoSchemas, unmaskRefusal } from '@ottla/platform'
 import { Masks, RecordDecoder } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
@@ -75,9 +77,9 @@ function decoderFor({ kafka, registry, schemaAccess }: Environment): RecordDecod
   })
 }
 
-async function masksFor({ kafka: { engine }, registry }: Environment): Promise<MaskLookup> {
-  const masks = new Masks(registry, () => engine.world.clock.monotonic())
-  const isSchemaless = await hasNoSchemas(engine)
+async function masksFor({ kafka, registry }: Environment): Promise<MaskLookup> {
+  const masks = new Masks(registry, () => kafka.engine.world.clock.monotonic())
+  const isSchemaless = await hasNoSchemas(kafka)
   return {
     of: ({ topics, part, schema }) => {
       const source = { topics, part, schema, hasNoSchemas: isSchemaless }
@@ -89,7 +91,7 @@ async function masksFor({ kafka: { engine }, registry }: Environment): Promise<M
 /** Rejects with SqlError unless the user may unmask all of these topics. */
 export async function checkUnmask(topics: readonly string[], { kafka }: Environment): Promise<void> {
   for (const topic of new Set(topics)) {
-    const refusal = await unmaskRefusal(kafka.engine, topic)
+    const refusal = await unmaskRefusal(kafka, topic)
     if (refusal !== null) throw new SqlError(`you may not see tagged fields: ${refusal}`)
   }
 }

@@ -1,4 +1,4 @@
-import type { PartitionRange } from '@ottla/client/internal'
+import type { PartitionRange } from '@ottla/client'
 import { Idleness } from '@ottla/streams'
 
 interface PartitionState {

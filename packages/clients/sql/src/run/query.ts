@@ -1,12 +1,6 @@
 import { type Awaitable, after, Mutex, recover, sleep } from '@ottla/base'
-import type { ConsumerRecord } from '@ottla/client'
-import {
-  type PartitionRange,
-  RECORD_OVERHEAD_BYTES,
-  type ReadOptions,
-  readRanges,
-  sizeOfRecords,
-} from '@ottla/client/internal'
+import { type ConsumerRecord, type PartitionRange, type ReadOptions, readRanges } from '@ottla/client'
+import { RECORD_OVERHEAD_BYTES, sizeOfRecords } from '@ottla/client/internal'
 import { ProcessingError } from '@ottla/streams'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'

@@ -1,5 +1,11 @@
-import type { ConsumerRecord, Kafka, TopicPartition } from '@ottla/client'
-import { type PartitionRange, type ReadOptions, readRanges } from '@ottla/client/internal'
+import {
+  type ConsumerRecord,
+  type Kafka,
+  type PartitionRange,
+  type ReadOptions,
+  readRanges,
+  type TopicPartition,
+} from '@ottla/client'
 
 type Process = (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>
 

@@ -1,5 +1,4 @@
-import type { Kafka } from '@ottla/client'
-import { type ReadOptions, readRanges } from '@ottla/client/internal'
+import { type Kafka, type ReadOptions, readRanges } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import type { InputRecord } from '../record.ts'
 import { type GlobalOptions, GlobalStore } from '../runtime/global-store.ts'

@@ -1,5 +1,4 @@
-import type { ConsumerRecord, Kafka } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type ConsumerRecord, type Kafka, readRanges } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import type { RawRecord } from '../record.ts'
 import type { StreamsMetrics, Task } from '../runtime/task.ts'

@@ -1,5 +1,4 @@
-import { json, Kafka, string, topic } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { json, Kafka, readRanges, string, topic } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'

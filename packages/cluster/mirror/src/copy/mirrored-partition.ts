@@ -2,8 +2,8 @@
 
 import type { SwitchRecord } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
-import type { PartitionReport, ReportedState } from '@ottla/client/internal'
 import type { PartitionLog } from '@ottla/log'
+import type { PartitionReport, ReportedState } from '@ottla/platform'
 import { BatchBuilder, type DesiredMirrorState, ErrorCode, errorInfo, type MirrorTopicState } from '@ottla/protocol'
 import type { MirrorBroker, MirrorWorld } from '../world.ts'
 

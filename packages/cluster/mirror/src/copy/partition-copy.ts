@@ -1,7 +1,8 @@
 /** Chooses the fetch offset of one partition, and appends the batches that the source returns. */
 import { backoffMs, type Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { brokerError, matchesSourceBatch, wholeBatches } from '@ottla/client/internal'
+import { brokerError } from '@ottla/client/internal'
+import { matchesSourceBatch, wholeBatches } from '@ottla/platform'
 import {
   batchBaseOffset,
   batchNextOffset,

@@ -1,6 +1,7 @@
 import { ledgerHandoverRecord, type SwitchRecord, schemaIdGapRecord, sleep } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import { isLedger, topicOfLedger } from '@ottla/client/internal'
+import { topicOfLedger } from '@ottla/client/dead-letter-headers'
+import { isLedger } from '@ottla/client/internal'
 import type { TopicsImage } from '@ottla/metadata'
 import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import type { MirrorWorld } from '../world.ts'

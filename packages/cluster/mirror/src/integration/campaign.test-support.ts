@@ -2,11 +2,13 @@
  * One run from a seed: two clusters of three nodes get kills, power cuts, pauses, cut links and elections, while one
  * mirrors the other. The run switches over and goes back, under the same faults. It throws if an invariant is broken.
  */
+
 import assert from 'node:assert/strict'
 import { sleep } from '@ottla/base'
 import { type Kafka, KafkaError, type Producer } from '@ottla/client'
-import { beginReverse, comparePartition, fetchBatches, planReverse } from '@ottla/client/internal'
+import { fetchBatches } from '@ottla/client/internal'
 import { SimRandom } from '@ottla/io-sim'
+import { beginReverse, comparePartition, Mirrors, planReverse } from '@ottla/platform'
 import { batchLeaderEpoch, nextBatch } from '@ottla/protocol'
 import { hostOf, type SimCluster } from '@ottla/server/test-support'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
@@ -39,7 +41,7 @@ export async function runSeed(seed: number): Promise<void> {
   await run.underFaults(async () => {
     const writing = isPlanned ? null : run.write(two.a)
     await sleep(two.source.clock, run.random.below(PHASE_MS))
-    await run.patiently(() => (isPlanned ? b.mirrors.promote('dr') : b.mirrors.failover('dr')))
+    await run.patiently(() => (isPlanned ? new Mirrors(two.b).promote('dr') : new Mirrors(two.b).failover('dr')))
     await writing
   })
   await run.checkPrefix(two.a, two.b)
@@ -51,7 +53,7 @@ export async function runSeed(seed: number): Promise<void> {
   await two.run(
     beginReverse(two.a, 'dr', await two.run(planReverse(two.b, two.a, 'dr')), { from: TARGET.map(addressOf).join() }),
   )
-  await two.run(a.mirrors.resume('dr'))
+  await two.run(new Mirrors(two.a).resume('dr'))
   later.push(...(await run.underFaults(() => run.write(two.b))))
   await two.caughtUp(two.a)
   await run.checkPrefix(two.b, two.a)
@@ -133,14 +135,12 @@ class Run {
 
   /** The main invariant: a mirror is a prefix of its source. After a switch, up to where it has stopped. */
   async checkPrefix(source: Kafka, mirror: Kafka): Promise<void> {
-    const { partitions } = await this.#two.run(mirror.admin().mirrors.describe('dr'))
+    const { partitions } = await this.#two.run(new Mirrors(mirror).describe('dr'))
     assert.equal(partitions.length, 3)
     for (const { topic, partition, end, state, reason } of partitions) {
       assert.notEqual(state, 'failed', `a partition has failed without a cause: ${reason}`)
       const range = { topic, partition, from: 0, to: end!, isCompacted: false }
-      const { difference } = await this.#two.run(
-        comparePartition({ source: source.engine, mirror: mirror.engine }, range),
-      )
+      const { difference } = await this.#two.run(comparePartition({ source, mirror }, range))
       assert.equal(difference, null, `a mirror is a prefix of its source: ${JSON.stringify(difference)}`)
     }
     await this.checkEpochs(mirror)

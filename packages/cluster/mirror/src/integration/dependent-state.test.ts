@@ -1,5 +1,6 @@
 import type { Kafka } from '@ottla/client'
-import { comparePartition, planReverse, setShareOffsets, TopicLog, TopicReader } from '@ottla/client/internal'
+import { setShareOffsets, TopicReader } from '@ottla/client/internal'
+import { comparePartition, Mirrors, planReverse, TopicLog } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { TwoClusters } from './mirror.test-support.ts'
 
@@ -14,7 +15,7 @@ async function mirrorOrders(sourceNodes = 1): Promise<TwoClusters> {
 }
 
 async function diverge(two: TwoClusters): Promise<void> {
-  await two.run(two.b.admin().mirrors.failover('dr'))
+  await two.run(new Mirrors(two.b).failover('dr'))
   await two.write(two.a, 'orders', 'lost')
   await two.write(two.b, 'orders', 'c', 'd')
 }
@@ -46,12 +47,12 @@ it('a follower replaces its state in one step, but keeps it if the topic is recr
   const log = await two.run(TopicLog.open(two.a, { topic: 'state', apply: (key) => keys.add(key), replace }))
   await two.run(log.append(Array.from({ length: 500 }, (_, n) => [`key-${n}`, ''])))
   await two.mirror()
-  await two.run(two.b.admin().mirrors.failover('dr'))
+  await two.run(new Mirrors(two.b).failover('dr'))
   await two.run(log.append([['lost', '']]))
   await two.reverse()
   expect(sizesAfterReload).toEqual([500])
 
-  await two.run(two.a.admin().mirrors.delete('dr'))
+  await two.run(new Mirrors(two.a).delete('dr'))
   await two.run(two.a.admin().topics.delete('state'))
   await two.run(two.a.admin().topics.create('state'))
   await two.source.clock.runFor(3000)
@@ -122,7 +123,7 @@ it('a share group keeps its configs and its progress', async () => {
     await two.run(consumer.close())
     return values
   }
-  await two.run(two.b.admin().mirrors.pause('dr'))
+  await two.run(new Mirrors(two.b).pause('dr'))
   expect(await work(two.a)).toEqual(['a', 'b'])
   const aborted = two.a.producer({ transactionalId: 't' }).transact(async (transaction) => {
     await transaction.send('orders', { value: 'aborted' })
@@ -130,7 +131,7 @@ it('a share group keeps its configs and its progress', async () => {
   })
   await expect(two.run(aborted)).rejects.toThrow('abort')
   await two.write(two.a, 'orders', 'waiting')
-  const { leftBehind } = await two.run(two.b.admin().mirrors.promote('dr'))
+  const { leftBehind } = await two.run(new Mirrors(two.b).promote('dr'))
   expect(await work(two.b)).toEqual(['waiting'])
   expect(leftBehind.join()).toContain('dlq.private is not mirrored')
 })
@@ -146,7 +147,7 @@ it('a failback keeps the group configs that were left behind, and removes those 
   await configure(two.a, {
     set: { 'errors.deadletterqueue.topic.name': 'dlq.private', 'share.auto.offset.reset': 'earliest' },
   })
-  await two.run(two.b.admin().mirrors.promote('dr'))
+  await two.run(new Mirrors(two.b).promote('dr'))
   await two.reverse()
   await configure(two.b, { reset: ['share.auto.offset.reset'] })
   const [described] = await two.run(two.a.admin().configs.describe(group))
@@ -181,7 +182,7 @@ it.each([
   ['ordinary compaction', 'user'],
 ])('compares the keys after %s', async (_, value) => {
   const two = await TwoClusters.start()
-  const { mirrors } = two.b.admin()
+  const mirrors = new Mirrors(two.b)
   const configs = {
     'cleanup.policy': 'compact',
     'delete.retention.ms': '3000',
@@ -201,7 +202,7 @@ it.each([
   const compare = (to: number) =>
     two.run(
       comparePartition(
-        { source: two.a.engine, mirror: two.b.engine },
+        { source: two.a, mirror: two.b },
         { topic: 'users', partition: 0, from: 0, to, isCompacted: true },
       ),
     )
@@ -230,13 +231,13 @@ it.each(['ahead of its topic', 'created after the failover'])(
       await two.run(two.a.producer().send('dead.redriven', { key: `${dead!.id}/0/0`, value: '[[0,2]]' }))
     }
     await two.mirror({ topics: 'dead|billing.*' })
-    await two.run(two.b.admin().mirrors.failover('dr'))
+    await two.run(new Mirrors(two.b).failover('dr'))
     await fail(two.a)
     await redrive(two.a)
     await fail(two.b)
     expect(await redrive(two.b, true)).toBe(isAhead ? 1 : 2)
     await two.reverse()
-    await two.run(two.a.admin().mirrors.promote('dr'))
+    await two.run(new Mirrors(two.a).promote('dr'))
     expect(await redrive(two.a)).toBe(1)
     expect(await redrive(two.a)).toBe(0)
   },
@@ -247,7 +248,7 @@ it.each(['mirrored', 'not mirrored'])('a topic that is only named like a ledger 
   await two.run(two.a.admin().topics.create(['orders', 'orders.redriven']))
   await two.write(two.a, 'orders.redriven', 'mine')
   await two.mirror(kind === 'mirrored' ? {} : { exclude: 'orders.redriven' })
-  await two.run(two.b.admin().mirrors.promote('dr'))
+  await two.run(new Mirrors(two.b).promote('dr'))
   await two.reverse()
   expect(await two.read(two.a, 'orders.redriven')).toEqual(['0:mine'])
 })

@@ -1,4 +1,5 @@
 import { fetchBatches } from '@ottla/client/internal'
+import { Mirrors } from '@ottla/platform'
 import { batchLeaderEpoch } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
@@ -95,13 +96,13 @@ describe('a mirror', () => {
   it('reports records that the source has deleted during a pause', async () => {
     const two = await withOrders({ targetNodes: 3 })
     await two.mirror()
-    await two.run(two.b.admin().mirrors.pause('dr'))
+    await two.run(new Mirrors(two.b).pause('dr'))
     await two.write(two.a, 'orders', 'd', 'e')
     await two.run(two.a.producer().sendBatch('orders', [{ value: 'f' }, { value: 'g' }]))
     await two.run(two.a.admin().topics.deleteRecords({ ...ORDERS, offset: 6 }))
     await two.source.clock.runFor(3000)
     expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:c'])
-    await two.run(two.b.admin().mirrors.resume('dr'))
+    await two.run(new Mirrors(two.b).resume('dr'))
     const { partitions } = await two.caughtUp()
     expect(partitions[0]!.gap).toBe('the source deleted the offsets 3 to 4 before they were copied')
     expect(await two.read(two.b, 'orders')).toEqual(['6:g'])
@@ -120,14 +121,14 @@ describe('a mirror', () => {
 describe('a mirror keeps its records, and says why it has stopped,', () => {
   /** The source comes back with the files that it had before its last records. */
   async function loseRecords(two: TwoClusters, later: string[]): Promise<void> {
-    await two.run(two.b.admin().mirrors.pause('dr'))
+    await two.run(new Mirrors(two.b).pause('dr'))
     const { replicas } = two.source.node(1).broker
     const partition = replicas.findByName('orders', 0)
     if (typeof partition !== 'number') await two.run(replicas.truncateAsLeader(partition, (log) => log.truncateTo(1)))
     await two.write(two.a, 'orders', ...later)
     await two.source.stop(1)
     await two.run(two.source.start(1))
-    await two.run(two.b.admin().mirrors.resume('dr'))
+    await two.run(new Mirrors(two.b).resume('dr'))
   }
 
   it.for([
@@ -165,9 +166,9 @@ describe('a mirror keeps its records, and says why it has stopped,', () => {
     const two = await withOrders()
     await two.run(two.b.admin().topics.create('orders'))
     await two.write(two.b, 'orders', 'own')
-    await two.run(two.b.admin().mirrors.create('dr', { from: addressOf(11), topics: '.*' }))
+    await two.run(new Mirrors(two.b).create('dr', { from: addressOf(11), topics: '.*' }))
     await two.until(({ problems }) => problems.join().includes('is this cluster itself'))
-    await two.run(two.b.admin().mirrors.update('dr', { from: addressOf(1) }))
+    await two.run(new Mirrors(two.b).update('dr', { from: addressOf(1) }))
     await two.until(({ problems }) => problems.join().includes('this cluster has a topic with this name'))
     await two.write(two.b, 'orders', 'more')
     expect(await two.read(two.b, 'orders')).toEqual(['0:own', '1:more'])

@@ -1,3 +1,4 @@
+import { Mirrors } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
 
@@ -11,7 +12,8 @@ async function startWithIdleGroup(): Promise<TwoClusters> {
 
 it('a failover of a new mirror names the groups whose offsets have not followed their records', async () => {
   const two = await startWithIdleGroup()
-  const { groups, mirrors } = two.b.admin()
+  const { groups } = two.b.admin()
+  const mirrors = new Mirrors(two.b)
   await two.run(mirrors.create('dr', { from: addressOf(1), topics: '.*', groups: '.*' }))
   await two.until(({ leftBehind }) => leftBehind.length > 0)
   const { groupsAtRisk } = await two.run(mirrors.failover('dr'))
@@ -28,6 +30,6 @@ it.each(['failover', 'promote'] as const)('only a failover puts a running group 
     two.source.kill(1)
     await two.source.clock.runFor(180_000)
   }
-  const { groupsAtRisk } = await two.run(two.b.admin().mirrors[how]('dr'))
+  const { groupsAtRisk } = await two.run(new Mirrors(two.b)[how]('dr'))
   expect(groupsAtRisk).toEqual(how === 'failover' ? ['group totals: it was active at the last contact'] : [])
 })

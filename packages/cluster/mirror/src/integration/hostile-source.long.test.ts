@@ -1,5 +1,7 @@
 /** A hostile source may ruin its mirror, but not the target cluster. `HOSTILE_SEEDS=100..199` runs other seeds. */
+
 import { SimRandom } from '@ottla/io-sim'
+import { Mirrors } from '@ottla/platform'
 import { forgeResponses, hostOf } from '@ottla/server/test-support'
 import { expect, it } from 'vitest'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
@@ -21,7 +23,7 @@ it.for(Array.from({ length: last - first + 1 }, (_, n) => first + n))('the targe
   await two.run(source.admin().topics.create(TOPICS.map((name) => ({ name, partitions: 1, configs }))))
   await two.run(source.admin().groups.commit('billing', { topic: 'a', partition: 0, offset: 0 }))
   await two.run(target.admin().topics.create({ name: 'own', partitions: 1 }))
-  await two.run(target.admin().mirrors.create('dr', { from: addressOf(1), topics: '.*', groups: '.*' }))
+  await two.run(new Mirrors(target).create('dr', { from: addressOf(1), topics: '.*', groups: '.*' }))
   // Odd seeds let the mirror start undisturbed, so that more of them get as far as copying records.
   if (seed % 2 === 1) await two.caughtUp()
   using forgery = forgeResponses(hostOf(1), TARGETS.map(hostOf), new SimRandom(seed))
@@ -43,6 +45,6 @@ it.for(Array.from({ length: last - first + 1 }, (_, n) => first + n))('the targe
   await two.target.startAll()
   await two.write(target, 'own', 'last')
   expect(await two.read(target, 'own')).toHaveLength(ROUNDS + 1)
-  await two.run(target.admin().mirrors.describe('dr'))
+  await two.run(new Mirrors(target).describe('dr'))
   for (const id of TARGETS) expect(two.target.node(id).notHealthy()).toBeNull()
 })

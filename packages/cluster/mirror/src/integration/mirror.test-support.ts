@@ -1,6 +1,8 @@
 /** Two clusters in one simulated world: the source has the node 1, and the target the nodes from 11 on. */
-import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
-import { beginReverse, fetchBatches, planReverse, readRanges } from '@ottla/client/internal'
+
+import { type Kafka, readRanges } from '@ottla/client'
+import { fetchBatches } from '@ottla/client/internal'
+import { beginReverse, type MirrorSettings, type MirrorStatus, Mirrors, planReverse } from '@ottla/platform'
 import { nextBatch, setLeaderEpoch } from '@ottla/protocol'
 import { loadOptionalParts } from '@ottla/server'
 import { hostOf, type Roles, SimCluster } from '@ottla/server/test-support'
@@ -68,7 +70,7 @@ export class TwoClusters {
 
   /** Creates the mirror `dr`, and waits until nothing is missing. */
   async mirror(settings: Partial<MirrorSettings> = {}): Promise<MirrorStatus> {
-    await this.run(this.b.admin().mirrors.create('dr', { from: addressOf(1), topics: '.*', ...settings }))
+    await this.run(new Mirrors(this.b).create('dr', { from: addressOf(1), topics: '.*', ...settings }))
     return await this.caughtUp()
   }
 
@@ -76,7 +78,7 @@ export class TwoClusters {
   async reverse(): Promise<void> {
     const plan = await this.run(planReverse(this.b, this.a, 'dr'))
     await this.run(beginReverse(this.a, 'dr', plan, { from: addressOf(11) }))
-    await this.run(this.a.admin().mirrors.resume('dr'))
+    await this.run(new Mirrors(this.a).resume('dr'))
     await this.caughtUp(this.a)
   }
 
@@ -92,7 +94,7 @@ export class TwoClusters {
 
   async until(test: (status: MirrorStatus) => boolean, kafka: Kafka = this.b): Promise<MirrorStatus> {
     for (let pass = 0; ; pass++) {
-      const status = await this.run(kafka.admin().mirrors.describe('dr'))
+      const status = await this.run(new Mirrors(kafka).describe('dr'))
       if (test(status)) return status
       if (pass > 120) throw new Error(`not after 60 s: ${JSON.stringify(status)}`)
       await this.source.clock.runFor(500)

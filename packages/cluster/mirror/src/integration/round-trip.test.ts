@@ -1,6 +1,6 @@
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import type { Acl, Kafka } from '@ottla/client'
-import { beginReverse, planReverse, sharedGrantsKey, toAclReport } from '@ottla/client/internal'
+import { beginReverse, Mirrors, planReverse, sharedGrantsKey, toAclReport } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
 
@@ -34,12 +34,12 @@ it('revocations reach the standby after each round trip, and do not come back', 
     [bob, []],
   ] as const) {
     const before = await users(two.b)
-    await two.run(b.mirrors.promote('dr'))
+    await two.run(new Mirrors(two.b).promote('dr'))
     await two.reverse()
-    await two.run(a.mirrors.promote('dr'))
+    await two.run(new Mirrors(two.a).promote('dr'))
     await two.run(beginReverse(two.b, 'dr', await two.run(planReverse(two.a, two.b, 'dr')), { from: addressOf(1) }))
     await two.source.clock.runFor(10_000)
-    await two.run(b.mirrors.resume('dr'))
+    await two.run(new Mirrors(two.b).resume('dr'))
     // The copies must not disappear while the new mirror starts.
     for (let step = 0; step < 20; step++) {
       await two.source.clock.runFor(400)
@@ -55,7 +55,7 @@ it('the plan of a failback names what the operator is not allowed to see', async
   const two = await TwoClusters.start({ properties: { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' } })
   await two.run(two.a.admin().topics.create('orders'))
   await two.mirror()
-  await two.run(two.b.admin().mirrors.failover('dr'))
+  await two.run(new Mirrors(two.b).failover('dr'))
   void two.a
     .producer({ transactionalId: 'hidden' })
     .transact((transaction) => transaction.send('orders', { value: '' }).then(() => new Promise(() => {})))
@@ -84,7 +84,7 @@ async function failOverWith(acls: readonly Acl[]): Promise<TwoClusters> {
   await two.run(two.a.admin().acls.create(acls))
   await two.mirror({ acls: true, groups: '.*' })
   await two.source.clock.runFor(8000)
-  const { leftBehind } = await two.run(two.b.admin().mirrors.failover('dr'))
+  const { leftBehind } = await two.run(new Mirrors(two.b).failover('dr'))
   expect(leftBehind.join()).not.toContain('no such group')
   return two
 }
@@ -105,7 +105,7 @@ it.each(['before', 'after'])('the old source loses the grants that are revoked %
     expect(await two.run(planReverse(two.b, two.a, 'dr'))).toMatchObject({ acls: { retained: [unmirrored] } })
     await two.reverse()
   }
-  await two.run(two.a.admin().mirrors.promote('dr'))
+  await two.run(new Mirrors(two.a).promote('dr'))
   expect(new Set(await two.run(two.a.admin().acls.list({})))).toEqual(new Set(kept))
 })
 
@@ -122,9 +122,9 @@ it('a promotion waits while a pattern of the old source allows what was revoked'
   const two = await failOverWith([pattern])
   await two.reverse()
   await two.run(two.b.admin().acls.delete(EVE))
-  const promotion = two.a.admin().mirrors.promote('dr')
+  const promotion = new Mirrors(two.a).promote('dr')
   await two.source.clock.runFor(20_000)
-  expect((await two.run(two.a.admin().mirrors.describe('dr'))).waitingFor).toContain('User:eve read on topic orders')
+  expect((await two.run(new Mirrors(two.a).describe('dr'))).waitingFor).toContain('User:eve read on topic orders')
   await two.run(two.a.admin().acls.delete(pattern))
   await two.run(promotion)
   expect(await two.run(two.a.admin().acls.list({}))).toEqual([])
@@ -140,12 +140,13 @@ it('a grant that only the standby has ever had is kept, with a warning', async (
 
 it('the promotion of a failback waits for a group that has kept running with older offsets', async () => {
   const two = await TwoClusters.start()
-  const { groups, mirrors, topics } = two.a.admin()
+  const { groups, topics } = two.a.admin()
+  const mirrors = new Mirrors(two.a)
   await two.run(topics.create('orders'))
   await two.mirror({ groups: '.*' })
   const consumer = two.a.consumer({ groupId: 'totals', topics: ['orders'], autoCommit: false })
   void consumer.run({ eachRecord: () => {} })
-  await two.run(two.b.admin().mirrors.promote('dr'))
+  await two.run(new Mirrors(two.b).promote('dr'))
   await two.write(two.b, 'orders', 'counted')
   await two.run(two.b.admin().groups.commit('totals', { topic: 'orders', partition: 0, offset: 1 }))
   await two.reverse()
@@ -175,7 +176,7 @@ it('a forged report cannot make a failback delete the ACLs of other resources', 
     { ...EVE, resource: 'cluster', name: 'kafka-cluster', operation: 'alter' },
   ]
   await addLocalApplication(two, own)
-  const { id } = (await two.run(two.b.admin().mirrors.stored())).links.get('dr')!
+  const { id } = (await two.run(new Mirrors(two.b).stored())).links.get('dr')!
   const forged = { key: sharedGrantsKey(id), value: JSON.stringify(toAclReport(own)) }
   await two.run(two.b.producer().send(MIRROR_STATUS_TOPIC, forged))
   await two.reverse()

@@ -1,4 +1,4 @@
-import { beginReverse, comparePartition, planReverse } from '@ottla/client/internal'
+import { beginReverse, comparePartition, Mirrors, planReverse } from '@ottla/platform'
 import { describe, expect, it } from 'vitest'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
 
@@ -16,7 +16,7 @@ describe('a promotion', () => {
   it('waits for the producers of the source, and loses no record and no offset', async () => {
     const two = await mirrored()
     const waits = new Set<string | null>()
-    const promoted = two.b.admin().mirrors.promote('dr', { onStatus: ({ waitingFor }) => waits.add(waitingFor) })
+    const promoted = new Mirrors(two.b).promote('dr', { onStatus: ({ waitingFor }) => waits.add(waitingFor) })
     for (const value of ['c', 'd', 'e', 'f']) {
       await two.source.clock.runFor(2000)
       await two.write(two.a, 'orders', value)
@@ -42,7 +42,7 @@ describe('a promotion', () => {
       await commit(two.b, group, 2)
     }
     await commit(two.a, 'reset', 0)
-    await two.run(two.b.admin().mirrors.promote('dr'))
+    await two.run(new Mirrors(two.b).promote('dr'))
     expect(await two.run(two.b.admin().groups.committed('moved'))).toMatchObject([{ offset: 2 }])
     expect(await two.run(two.b.admin().groups.committed('reset'))).toMatchObject([{ offset: 0 }])
   })
@@ -50,10 +50,10 @@ describe('a promotion', () => {
   it('does not complete while the source is unreachable', async () => {
     const two = await mirrored()
     two.source.kill(1)
-    const promoted = two.b.admin().mirrors.promote('dr')
+    const promoted = new Mirrors(two.b).promote('dr')
     promoted.catch(() => {})
     await two.until(({ waitingFor }) => waitingFor?.startsWith('the source node1:9092') === true)
-    await two.run(two.b.admin().mirrors.resume('dr'))
+    await two.run(new Mirrors(two.b).resume('dr'))
     await expect(two.run(promoted)).rejects.toThrow('was canceled')
   })
 })
@@ -68,7 +68,7 @@ describe('a failover', () => {
     open.catch(() => {})
     await two.caughtUp()
     two.source.kill(1)
-    const failover = two.b.admin().mirrors.failover('dr')
+    const failover = new Mirrors(two.b).failover('dr')
     await two.source.clock.runFor(ms)
     for (const id of [11, 12, 13]) two.target.kill(id)
     await two.target.startAll()
@@ -85,7 +85,7 @@ describe('a failover', () => {
     await two.run(two.a.admin().topics.create('orders'))
     for (const value of ['a', 'b']) await two.write(two.a, 'orders', value)
     await two.mirror()
-    await two.run(two.b.admin().mirrors.failover('dr'))
+    await two.run(new Mirrors(two.b).failover('dr'))
     await two.run(older.send('orders', { value: 'older' }))
     await two.write(two.b, 'orders', 'newer')
     expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:older', '3:newer'])
@@ -97,8 +97,7 @@ describe('a failover', () => {
 describe('a failback', () => {
   it('removes what only the old source has, on all its replicas, and allows the next switch', async () => {
     const two = await mirrored({ sourceNodes: 3 })
-    const [a, b] = [two.a.admin(), two.b.admin()]
-    await two.run(b.mirrors.failover('dr'))
+    await two.run(new Mirrors(two.b).failover('dr'))
     await two.write(two.a, 'orders', 'only old', 'only old')
     await two.write(two.b, 'orders', 'c', 'd', 'e')
     const plan = await two.run(planReverse(two.b, two.a, 'dr'))
@@ -109,7 +108,7 @@ describe('a failback', () => {
     expect(await two.read(two.a, 'orders')).toHaveLength(4)
     const follower = [1, 2, 3].find((id) => id !== two.source.leaderOf('orders'))!
     two.source.kill(follower)
-    await two.run(a.mirrors.resume('dr'))
+    await two.run(new Mirrors(two.a).resume('dr'))
     await two.until(({ waitingFor }) => waitingFor?.includes(`${follower} are not truncated`) === true, two.a)
     await two.run(two.source.start(follower))
     await two.caughtUp(two.a)
@@ -119,14 +118,14 @@ describe('a failback', () => {
     const files = [1, 2, 3].map((id) => two.source.disk(id).peek('/kafka/orders-0/00000000000000000000.log'))
     expect(files[0]).not.toHaveLength(0)
     expect(files).toEqual([files[0], files[0], files[0]])
-    const engines = { source: two.b.engine, mirror: two.a.engine }
-    const compared = await two.run(comparePartition(engines, { ...ORDERS, from: 0, to: 5, isCompacted: false }))
+    const clients = { source: two.b, mirror: two.a }
+    const compared = await two.run(comparePartition(clients, { ...ORDERS, from: 0, to: 5, isCompacted: false }))
     expect(compared).toEqual({ equal: 5, compacted: 0, difference: null })
 
-    await two.run(a.mirrors.promote('dr'))
+    await two.run(new Mirrors(two.a).promote('dr'))
     await two.write(two.a, 'orders', 'f')
     await two.run(beginReverse(two.b, 'dr', await two.run(planReverse(two.a, two.b, 'dr')), { from: addressOf(1) }))
-    await two.run(b.mirrors.resume('dr'))
+    await two.run(new Mirrors(two.b).resume('dr'))
     await two.caughtUp()
     expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e', '5:f'])
   })
@@ -139,7 +138,7 @@ it('a group config that the target rejects is left behind, and blocks neither th
   await two.run(two.a.admin().topics.create('orders'))
   await two.run(two.a.admin().configs.change(group, { set }))
   expect((await two.mirror({ groups: '.*' })).problems).toEqual([])
-  const { leftBehind } = await two.run(two.b.admin().mirrors.promote('dr'))
+  const { leftBehind } = await two.run(new Mirrors(two.b).promote('dr'))
   expect(leftBehind.join()).toContain('share.record.lock.duration.ms of group workers')
   const [described] = await two.run(two.b.admin().configs.describe(group))
   expect(described!.entries.filter(({ source }) => source === 'group')).toMatchObject([{ value: 'read_committed' }])
@@ -147,7 +146,7 @@ it('a group config that the target rejects is left behind, and blocks neither th
 
 it('the brokers do not promote over a gap that appears after the client has stopped waiting', async () => {
   const two = await TwoClusters.start()
-  const { mirrors } = two.b.admin()
+  const mirrors = new Mirrors(two.b)
   await two.run(two.a.admin().topics.create('orders'))
   await two.write(two.a, 'orders', 'a')
   await two.mirror()
@@ -172,7 +171,7 @@ it('promotes partitions that are empty, purged or end with a marker', async () =
   await two.mirror()
   const producer = two.a.producer({ transactionalId: 'last' })
   await two.run(producer.transact((transaction) => transaction.send('marked', { value: '' })))
-  const { partitions } = await two.run(two.b.admin().mirrors.promote('dr'))
+  const { partitions } = await two.run(new Mirrors(two.b).promote('dr'))
   expect(Object.fromEntries(partitions.map(({ topic, end }) => [topic, end]))).toEqual({
     empty: 0,
     purged: 2,

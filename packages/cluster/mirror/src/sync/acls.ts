@@ -15,7 +15,7 @@ import {
   narrowAcls,
   parseAclReportEntry,
   toAclReport,
-} from '@ottla/client/internal'
+} from '@ottla/platform'
 import { type ControlResources, ResourceType, WILDCARD } from '@ottla/protocol'
 import { chunksOf, type SyncPass } from './sync-pass.ts'
 

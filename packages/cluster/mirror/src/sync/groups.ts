@@ -6,7 +6,8 @@
  */
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
-import { commitOffsets, committedOffsets, groupReportKey, setShareOffsets, shareOffsets } from '@ottla/client/internal'
+import { commitOffsets, committedOffsets, setShareOffsets, shareOffsets } from '@ottla/client/internal'
+import { groupReportKey } from '@ottla/platform'
 import type { MirrorLink } from '@ottla/protocol'
 import type { StatusTopic } from '../status-topic.ts'
 import { chunksOf, nameOf, type SyncPass } from './sync-pass.ts'

@@ -3,7 +3,7 @@
  * state. A change of that state aborts the current pass, so no group is overwritten after a failover.
  */
 import type { Kafka } from '@ottla/client'
-import { type LinkReport, linkReportKey } from '@ottla/client/internal'
+import { type LinkReport, linkReportKey } from '@ottla/platform'
 import { MIRROR_LINK_PREFIX, type MirrorLink } from '@ottla/protocol'
 import { Loop } from '../loop.ts'
 import type { Source } from '../source.ts'

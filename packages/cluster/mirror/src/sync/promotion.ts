@@ -1,6 +1,6 @@
 /** Decides when a promotion is lossless. A mirror only reads its source, so it must wait for the producers to stop. */
 import type { Admin } from '@ottla/client'
-import type { PartitionReport } from '@ottla/client/internal'
+import type { PartitionReport } from '@ottla/platform'
 import { type Reports, reportsOf } from './switchover.ts'
 import { nameOf, type SyncPass } from './sync-pass.ts'
 

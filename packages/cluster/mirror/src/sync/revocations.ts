@@ -9,7 +9,7 @@ import {
   parseAclReportEntry,
   sharedGrantsKey,
   toAclReport,
-} from '@ottla/client/internal'
+} from '@ottla/platform'
 import type { StatusTopic } from '../status-topic.ts'
 import { checkReportSize, findLocalGroups, narrow } from './acls.ts'
 import type { SyncPass } from './sync-pass.ts'

@@ -1,5 +1,5 @@
 import type { Admin } from '@ottla/client'
-import { reportedName } from '@ottla/client/internal'
+import { reportedName } from '@ottla/platform'
 import { describe, expect, it, vi } from 'vitest'
 import { Promotion } from './promotion.ts'
 import { advanceSwitchover, type Reports } from './switchover.ts'

@@ -9,7 +9,7 @@
  *
  * The state is in the metadata log, so any broker can resume after a crash.
  */
-import { type PartitionReport, reportedName } from '@ottla/client/internal'
+import { type PartitionReport, reportedName } from '@ottla/platform'
 import type { MirrorTopicState } from '@ottla/protocol'
 import type { MirrorTopic, SyncPass } from './sync-pass.ts'
 

@@ -4,7 +4,8 @@ import { ZERO_UUID } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
-import { fetchControlResources, topicOfLedger } from '@ottla/client/internal'
+import { topicOfLedger } from '@ottla/client/dead-letter-headers'
+import { fetchControlResources } from '@ottla/client/internal'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   CreatePartitionsRequestType,

@@ -1,5 +1,5 @@
 /** A loss that no replica can repair is reported until an operator accepts it, and service then resumes. */
-import { checkHealth } from '@ottla/client/internal'
+import { checkHealth } from '@ottla/platform'
 import { describe, expect, it } from 'vitest'
 import { metricFamilies } from '../observability/prometheus.ts'
 import { type Roles, SimCluster } from './cluster.test-support.ts'

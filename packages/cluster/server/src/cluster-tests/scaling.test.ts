@@ -1,5 +1,5 @@
 /** Clusters that gain or lose brokers. */
-import { prepareCompacted } from '@ottla/client/internal'
+import { prepareCompacted } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
@@ -23,7 +23,7 @@ async function startFirstBroker(defaultReplicationFactor: number) {
   const cluster = await SimCluster.format(1, ROLES, { 'default.replication.factor': String(defaultReplicationFactor) })
   await cluster.clock.drive(cluster.start(1))
   const kafka = cluster.client()
-  const prepare = () => prepareCompacted(kafka.engine, { topic: 'state' })
+  const prepare = () => prepareCompacted(kafka, { topic: 'state' })
   const replicas = () => cluster.node(1).metadataImage.topics.topic('state')?.partitions.get(0)!.replicas
   return { cluster, clock: cluster.clock, kafka, prepare, replicas }
 }

@@ -1,6 +1,6 @@
 /** Persistently slow disks, on combined nodes whose data directory also holds the metadata log. */
 import { silentLogger } from '@ottla/base'
-import { directoryProblems } from '@ottla/client/internal'
+import { directoryProblems } from '@ottla/platform'
 import { describe, expect, it } from 'vitest'
 import { metricFamilies } from '../observability/prometheus.ts'
 import { type Roles, SimCluster } from './cluster.test-support.ts'

@@ -1,5 +1,5 @@
 /** A coordinator that has lost records never issues an epoch again, and leaves no transaction unreported. */
-import { checkHealth } from '@ottla/client/internal'
+import { checkHealth } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 

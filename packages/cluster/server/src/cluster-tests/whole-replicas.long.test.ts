@@ -1,7 +1,7 @@
 /** Crashes of all nodes, lost disks, damage and full disks. A replica with all records leads, and the others heal. */
 import { type Logger, silentLogger, sleep } from '@ottla/base'
 import { BrokerLifecycle, DirectoryAssignments } from '@ottla/broker'
-import { checkHealth } from '@ottla/client/internal'
+import { checkHealth } from '@ottla/platform'
 import { describe, expect, it, vi } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 

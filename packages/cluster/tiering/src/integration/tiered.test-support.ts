@@ -1,9 +1,9 @@
 /** A simulated cluster with the tiered topic `history`. Each of its segments has the records of about one second. */
 
-import type { Admin, Kafka, OffsetPosition, Producer } from '@ottla/client'
-import { checkHealth, readRanges } from '@ottla/client/internal'
+import { type Admin, type Kafka, type OffsetPosition, type Producer, readRanges } from '@ottla/client'
 import type { SimBucket } from '@ottla/io-sim'
 import type { PartitionLog } from '@ottla/log'
+import { checkHealth } from '@ottla/platform'
 import { loadOptionalParts } from '@ottla/server'
 import { type Roles, SimCluster } from '@ottla/server/test-support'
 

@@ -7,7 +7,7 @@ import { createBackup } from '@ottla/backup'
 import { Kafka } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
 import { TwoClusters } from '@ottla/mirror/test-support'
-import { RemoteUsage } from '@ottla/platform'
+import { Mirrors, RemoteUsage } from '@ottla/platform'
 import { addressOf, startSecured } from '@ottla/server/test-support'
 import { expect, it, onTestFinished } from 'vitest'
 import { AT, TieredCluster } from './tiered.test-support.ts'
@@ -60,7 +60,7 @@ it('a mirror copies remote records, and its own topic can be tiered', async () =
   await two.target.stop(two.target.leaderOf(AT.topic))
   await two.write(two.a, AT.topic, 'c')
   await two.caughtUp()
-  await two.run(two.b.admin().mirrors.failover('dr'))
+  await two.run(new Mirrors(two.b).failover('dr'))
   await two.write(two.b, AT.topic, 'd')
   expect(await two.read(two.b, AT.topic)).toEqual(['0:a', '1:b', '2:c', '3:d'])
 })

@@ -3,7 +3,7 @@ import { Pattern } from '@ottla/base/pattern'
 import { GROUP_TOPIC, isKeyTopic } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { committedOffsets, fetchBatches } from '@ottla/client/internal'
-import { reportBackup } from '@ottla/platform'
+import { Mirrors, reportBackup } from '@ottla/platform'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError, type Keyring, type Run, type SavedGroup, zeroPad } from '../format.ts'
 import { chunksOf } from '../history.ts'
@@ -134,7 +134,7 @@ async function copyKeys(
 
 /** Rejects during the restore of a whole cluster. */
 async function topicsBeingRestored(kafka: Kafka): Promise<Set<string>> {
-  const { topicStates } = await kafka.admin().mirrors.stored().catch(ignoreUnreadableMarks)
+  const { topicStates } = await new Mirrors(kafka).stored().catch(ignoreUnreadableMarks)
   const ongoing = [...topicStates].filter(([, mark]) => mark.isRestore && mark.writableTopicId === undefined)
   if (ongoing.some(([, mark]) => isClusterRestore(mark))) {
     throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')

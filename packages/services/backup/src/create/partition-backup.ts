@@ -2,7 +2,8 @@
 import { crc32c } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
-import { findTruncation, matchesSourceBatch } from '@ottla/client/internal'
+import { findTruncation } from '@ottla/client/internal'
+import { matchesSourceBatch } from '@ottla/platform'
 import {
   BATCH_HEADER_SIZE,
   batchLeaderEpoch,

@@ -1,8 +1,7 @@
 /** A source cluster, a bucket, and new clusters to restore into, all in one simulated world. */
 import { createBackup, restoreBackup } from '@ottla/backup'
 import type { ObjectStore } from '@ottla/base'
-import type { Acl, Kafka } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type Acl, type Kafka, readRanges } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
 import { type Roles, SimCluster } from '@ottla/server/test-support'
 

@@ -3,6 +3,7 @@ import { ZERO_UUID } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { leaderOf } from '@ottla/client/internal'
 import { SimRandom } from '@ottla/io-sim'
+import { Mirrors } from '@ottla/platform'
 import {
   BatchBuilder,
   ErrorCode,
@@ -97,7 +98,7 @@ it('a restore interrupted after any request resumes, even if the backup has gain
       () => true,
       () => false,
     )
-    const hasBegun = (await site.run(target.kafka.admin().mirrors.stored())).topicStates.size > 0
+    const hasBegun = (await site.run(new Mirrors(target.kafka).stored())).topicStates.size > 0
     if (hasBegun) {
       for (const [key, bytes] of newer) site.bucket.objects.set(key, bytes)
     }
@@ -188,7 +189,7 @@ it('a broker appends batches at their offsets only for the restore of the topic,
   const { kafka } = await site.newCluster(1, OPEN_ACLS)
   site.bucket.fault = (_, key) => (key.startsWith('records/') ? 'fail' : undefined)
   await site.restore(kafka).catch(() => {})
-  const { linkId } = (await site.run(kafka.admin().mirrors.stored())).topicStates.get('orders')!
+  const { linkId } = (await site.run(new Mirrors(kafka).stored())).topicStates.get('orders')!
   const send = async (to: Kafka, id: string, requiredEnd: number, records: Buffer): Promise<number> => {
     const data = Buffer.concat([Buffer.alloc(8), Buffer.from(id)])
     writeInt64(data, 0, requiredEnd)

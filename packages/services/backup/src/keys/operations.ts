@@ -1,6 +1,8 @@
 /** Backs up, lists and erases encryption keys. */
+
 import type { Clock, Cryptography, ObjectStore } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
+import { Mirrors } from '@ottla/platform'
 import { Archive } from '../archive.ts'
 import { BackupError, type Keyring, type SavedKey } from '../format.ts'
 import { isClusterRestore } from '../restore/marks.ts'
@@ -125,7 +127,7 @@ async function erase(
 
 async function isSourceOrRestored(kafka: Kafka, sourceId: string): Promise<boolean> {
   if ((await kafka.admin().cluster.describe()).clusterId === sourceId) return true
-  const { topicStates } = await kafka.admin().mirrors.stored()
+  const { topicStates } = await new Mirrors(kafka).stored()
   const restored = [...topicStates.values()].filter(
     (mark) => isClusterRestore(mark) && mark.sourceClusterId === sourceId,
   )

@@ -2,8 +2,9 @@
  * Like a mirror, a restore keeps its state in per-topic marks in the cluster config. A mark is written before its topic
  * is created, and blocks clients until the restore completes.
  */
+
 import { type Kafka, partial } from '@ottla/client'
-import { randomProducerIdFloor } from '@ottla/client/internal'
+import { Mirrors, randomProducerIdFloor } from '@ottla/platform'
 import {
   MAX_PRODUCER_ID_FLOOR,
   MIRROR_TOPIC_PREFIX,
@@ -30,7 +31,7 @@ export const isClusterRestore = ({ isRestore, linkId }: MirrorTopicState): boole
 
 /** The marks of restores by topic, without those of topics that were deleted after their restore. */
 export async function readRestoreMarks(kafka: Kafka): Promise<Map<string, MirrorTopicState>> {
-  const { topicStates } = await kafka.admin().mirrors.stored()
+  const { topicStates } = await new Mirrors(kafka).stored()
   const ids = new Set<string>((await kafka.admin().topics.list()).map(({ id }) => id))
   return new Map(
     [...topicStates].filter(([, { isRestore, writableTopicId: id }]) => isRestore && (id === undefined || ids.has(id))),

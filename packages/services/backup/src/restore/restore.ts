@@ -2,7 +2,7 @@
 
 import type { ObjectStore } from '@ottla/base'
 import type { Acl, Kafka } from '@ottla/client'
-import { auditTopicOf } from '@ottla/client/internal'
+import { auditTopicOf } from '@ottla/platform'
 import type { MirrorTopicState } from '@ottla/protocol'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'

@@ -1,7 +1,8 @@
 import { ledgerHandoverRecord, type SwitchRecord, schemaIdGapRecord } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { isLedger, topicOfLedger } from '@ottla/client/internal'
+import { topicOfLedger } from '@ottla/client/dead-letter-headers'
+import { isLedger } from '@ottla/client/internal'
 import { BatchBuilder, type MirrorTopicState } from '@ottla/protocol'
 import { PartitionRestore } from './partition-restore.ts'
 

@@ -4,6 +4,7 @@ import { forEachConcurrently } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
 import { topicConfigs } from '@ottla/metadata'
+import { Mirrors } from '@ottla/platform'
 import { BackupError, type TopicSettings } from '../format.ts'
 import { listOffsets } from '../source.ts'
 import { CONCURRENCY, partitionName } from '../work.ts'
@@ -30,7 +31,7 @@ export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolea
 
 /** A consumer or Connect worker would start before its offsets are restored. A schema registry is harmless. */
 export async function checkIdle(kafka: Kafka): Promise<void> {
-  const [mirror] = (await kafka.admin().mirrors.stored()).links.keys()
+  const [mirror] = (await new Mirrors(kafka).stored()).links.keys()
   if (mirror !== undefined) throw new BackupError(`this cluster has a mirror. Run: ottla mirror delete ${mirror}`)
   const active = (await kafka.admin().groups.list()).filter(
     ({ protocolType, state }) => protocolType !== 'sr' && !/^(Empty|Dead)$/.test(state),

@@ -1,8 +1,10 @@
 /** Restores one topic into a cluster that is in use. It never changes an existing topic. */
+
 import type { ObjectStore } from '@ottla/base'
 import { DATA_KEY_TOPIC, isControlTopic, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { fetchControlResources } from '@ottla/client/internal'
+import { Mirrors } from '@ottla/platform'
 import { Archive } from '../archive.ts'
 import { BackupError, type Keyring } from '../format.ts'
 import { identityOf, liveRecords, propertiesOf } from '../keys/keyring.ts'
@@ -72,7 +74,7 @@ async function checkNameIsFree(kafka: Kafka, name: string): Promise<void> {
       `topic ${name} holds the state of a service. Restore the whole cluster, or choose another name with --as`,
     )
   }
-  const mark = (await kafka.admin().mirrors.stored()).topicStates.get(name)
+  const mark = (await new Mirrors(kafka).stored()).topicStates.get(name)
   if (mark !== undefined && mark.writableTopicId === undefined) {
     throw new BackupError(
       mark.isRestore === true

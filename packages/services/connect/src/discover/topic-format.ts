@@ -1,10 +1,8 @@
 /** Finds the converters for a topic: from its last records, its source connector, or its subject in the registry. */
 
 import { isUtf8 } from 'node:buffer'
-import type { RegistryConnection } from '@ottla/base'
-import { parseJson } from '@ottla/base'
-import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { parseJson, type RegistryConnection } from '@ottla/base'
+import { type ConsumerRecord, type Kafka, KafkaError, readRanges } from '@ottla/client'
 import { decodeValue, headerName, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
 import type { Props } from '../config/read.ts'
 import { converterOf } from '../converters/types.ts'

@@ -1,8 +1,7 @@
 /** Estimates a flow's backlog, and how long the source can retain it. Queries only the source. */
 
 import { forEachConcurrently, type Logger } from '@ottla/base'
-import { type Kafka, type LogDirectory, partial, type TopicPartition } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import { type Kafka, type LogDirectory, partial, readRanges, type TopicPartition } from '@ottla/client'
 import { readConfig } from '../config/read.ts'
 import { Clusters, type Side } from '../connectors/mirror/clusters.ts'
 import { copiedTopics, offsetSyncsTopic } from '../connectors/mirror/names.ts'

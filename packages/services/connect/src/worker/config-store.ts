@@ -1,6 +1,6 @@
 /** The configurations of all connectors, from a compacted topic that all workers share. */
 
-import { TopicLog } from '@ottla/client/internal'
+import { TopicLog } from '@ottla/platform'
 import { PeerAuthenticator } from '@ottla/service-kit'
 import type { Props } from '../config/read.ts'
 import { type ConfigRecord, readConfig, type TargetState, writeConfig } from './config-records.ts'

@@ -1,7 +1,7 @@
 /** The dead letter queue for records that a sink could not process. */
 import { type LogIdentity, ZERO_UUID } from '@ottla/base'
 import { type ConsumerRecord, KafkaError, type Producer } from '@ottla/client'
-import { cappedReplicationFactor } from '@ottla/client/internal'
+import { cappedReplicationFactor } from '@ottla/platform'
 import type { Converters, SinkConfig } from './connector-config.ts'
 import type { TaskClients } from './task-clients.ts'
 import type { Stage, StageError } from './tolerance.ts'
@@ -93,7 +93,7 @@ export class DeadLetterQueue {
     const kafka = this.#clients.kafka('admin')
     const configured = this.#config['errors.deadletterqueue.topic.replication.factor']
     const name = this.#config['errors.deadletterqueue.topic.name']
-    const replicationFactor = await cappedReplicationFactor(kafka.engine, name, configured)
+    const replicationFactor = await cappedReplicationFactor(kafka, name, configured)
     try {
       await kafka.admin().topics.create({ name, partitions: 1, replicationFactor })
     } catch (error) {

@@ -1,6 +1,6 @@
 /** Source offsets, backed by a compacted topic that all workers share. */
 import { parseJson, stringifyJson } from '@ottla/base'
-import { TopicLog } from '@ottla/client/internal'
+import { TopicLog } from '@ottla/platform'
 import type { Props } from '../config/read.ts'
 import { type Fields, isFields } from '../data/values.ts'
 import { topicConfigsOf } from './settings.ts'

@@ -1,5 +1,5 @@
 /** The states of connectors and tasks, from a compacted topic that all workers share. */
-import { TopicLog } from '@ottla/client/internal'
+import { TopicLog } from '@ottla/platform'
 import { topicConfigsOf } from './settings.ts'
 import type { WorkerContext } from './task.ts'
 

@@ -1,7 +1,7 @@
 /** The clients of a task, with the settings of the worker and the overrides of the connector. */
 import type { SaslOptions } from '@ottla/base'
 import { type Admin, type ConsumerOptions, Kafka, type Producer, type ProducerOptions } from '@ottla/client'
-import { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/client/internal'
+import { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import {

@@ -1,4 +1,4 @@
-import { auditTopicOf, readUses } from '@ottla/client/internal'
+import { auditTopicOf, readUses } from '@ottla/platform'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { AuditEntry, AuditList, OwnAudit, TopicUsage } from '../operation-types.ts'

@@ -1,8 +1,7 @@
 /** Routes for the owners, descriptions and tags of topics. */
 import { KafkaError } from '@ottla/client'
-import { topicRights } from '@ottla/client/internal'
 import { jsonObject, validateInput } from '@ottla/http'
-import { type CatalogEntry, checkedEntry, writeCatalog } from '@ottla/platform'
+import { type CatalogEntry, checkedEntry, topicRights, writeCatalog } from '@ottla/platform'
 import * as v from 'valibot'
 import { ApiError, type Route } from '../http/route.ts'
 import { storeCall } from '../team/store-call.ts'
@@ -38,7 +37,7 @@ export const catalogRoutes: readonly Route[] = [
     run: async ({ kafka, path, body, logger }): Promise<TopicEntry> => {
       const topic = path['topic']!
       const entry = entryOf(body)
-      if ((await topicRights(kafka.engine, topic)).isMissing) {
+      if ((await topicRights(kafka, topic)).isMissing) {
         throw new ApiError(404, 'NOT_FOUND', `There is no topic ${topic}.`)
       }
       await writeCatalog(kafka, topic, entry)

@@ -1,6 +1,6 @@
 import { formatAddress } from '@ottla/base'
-import { KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
-import { isCaughtUp, isUnavailableApi } from '@ottla/client/internal'
+import { isUnavailableApi, KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
+import { isCaughtUp } from '@ottla/platform'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'

@@ -1,8 +1,8 @@
 /** Routes for the schema registry. */
 
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import { topicRights } from '@ottla/client/internal'
 import { jsonObject, validateInput } from '@ottla/http'
+import { topicRights } from '@ottla/platform'
 import * as v from 'valibot'
 import { integer, optionalString } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -130,7 +130,7 @@ export const schemaRoutes: readonly Route[] = [
 /** The registry does not know the console's user, so the user's permissions are checked with a broker. */
 export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayWrite: boolean }> {
   if (call.isAdministrator) return { mayRead: true, mayWrite: true }
-  const { mayRead, mayWrite } = await topicRights(call.kafka.engine, SCHEMAS_TOPIC)
+  const { mayRead, mayWrite } = await topicRights(call.kafka, SCHEMAS_TOPIC)
   return { mayRead, mayWrite }
 }
 

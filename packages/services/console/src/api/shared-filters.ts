@@ -1,8 +1,8 @@
 /** Routes for shared filters. */
 
 import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
-import { TopicStore, topicRights } from '@ottla/client/internal'
 import { jsonObject, validateInput, verbatim } from '@ottla/http'
+import { TopicStore, topicRights } from '@ottla/platform'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { MAX_FILTER_LENGTH, MAX_FILTERS, MAX_NAME_LENGTH } from '../team/filter-limits.ts'
@@ -93,9 +93,9 @@ export const sharedFilterRoutes: readonly Route[] = [
 /** A filter can quote records of its topic, so it requires READ for that topic. */
 async function storeOf({ kafka, path }: Call): Promise<TopicStore<NamedFilter>> {
   const topic = path['topic']!
-  const [, { mayRead }] = await Promise.all([kafka.admin().topics.describe(topic), topicRights(kafka.engine, topic)])
+  const [, { mayRead }] = await Promise.all([kafka.admin().topics.describe(topic), topicRights(kafka, topic)])
   if (!mayRead) throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `You need READ on the topic ${topic}.`)
-  return new TopicStore(kafka.engine, {
+  return new TopicStore(kafka, {
     topic: CONSOLE_TOPIC,
     prefix: `filter/${topic}/`,
     maxEntryBytes: MAX_ENTRY_BYTES,

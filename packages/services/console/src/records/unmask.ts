@@ -1,4 +1,4 @@
-import { hasNoSchemas, unmaskRefusal } from '@ottla/client/internal'
+import { hasNoSchemas, unmaskRefusal } from '@ottla/platform'
 import { ApiError, type Call } from '../http/route.ts'
 import type { MaskJob } from '../search/masking.ts'
 
@@ -10,10 +10,10 @@ export const UNMASK: Readonly<Record<string, string>> = {
 export async function maskingOf({ kafka, logger, path, query, user }: Call): Promise<Omit<MaskJob, 'topic'>> {
   const parameter = query.get('unmask')
   // Skip the check for authenticated users, because denials would fill the audit log.
-  if (parameter === null) return { hasNoSchemas: user === null && (await hasNoSchemas(kafka.engine)) }
+  if (parameter === null) return { hasNoSchemas: user === null && (await hasNoSchemas(kafka)) }
   if (parameter !== '1') throw new ApiError(400, 'INVALID_REQUEST', '`unmask` must be 1')
   const topic = path['topic']!
-  const refusal = await unmaskRefusal(kafka.engine, topic, user?.replace(/^User:/, ''))
+  const refusal = await unmaskRefusal(kafka, topic, user?.replace(/^User:/, ''))
   if (refusal !== null) throw new ApiError(403, 'MASKED', `You are not authorized to unmask tagged fields: ${refusal}`)
   logger.log('info', 'console: records unmasked', { topic })
   return { isUnmasked: true }

@@ -1,3 +1,4 @@
+import { Mirrors } from '@ottla/platform'
 import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import { openConsole, serveConsole } from '../console.test-support.ts'
@@ -43,7 +44,7 @@ it('shows a mirror, marks its topic, and has an alert when a partition waits', {
   await using source = await startKafka({ topics: ['orders'] })
   const { url, kafka } = await openConsole([])
   expect(await get(`${url}/api/mirrors`)).toMatchObject({ mirrors: [] })
-  await kafka.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders' })
+  await new Mirrors(kafka).create('dr', { from: source.bootstrapServers, topics: 'orders' })
   const mirrors = [{ name: 'dr', partitions: [{ topic: 'orders', state: 'mirroring', lag: 0 }] }]
   await expect.poll(() => get(`${url}/api/mirrors`), LONG_TIMEOUT).toMatchObject({ mirrors })
   await expect.poll(() => get(`${url}/api/topics/orders`), LONG_TIMEOUT).toMatchObject({ topic: { mirror: 'dr' } })

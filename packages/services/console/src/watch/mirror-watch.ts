@@ -1,6 +1,8 @@
 /** Polls mirror status in the background, and detects mirror problems. */
+
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
-import { type Admin, type Kafka, KafkaError } from '@ottla/client'
+import { type Kafka, KafkaError } from '@ottla/client'
+import { Mirrors } from '@ottla/platform'
 import type { MirrorRow } from '../mirror-types.ts'
 import type { ClusterProblem } from './problems.ts'
 import { type ClusterSnapshot, POLL_OPTIONS } from './snapshot.ts'
@@ -13,13 +15,13 @@ export class MirrorWatch {
   /** The problems at the time of the last response. */
   problems: readonly ClusterProblem[] = []
   /** Reused across calls, because it tails the brokers' status reports. */
-  readonly #admin: Admin
+  readonly #mirrors: Mirrors
   /** The name of the mirror, for each topic that is read-only. */
   #byTopic: ReadonlyMap<string, string> = new Map()
   #isRefreshing = false
 
   constructor(kafka: Kafka) {
-    this.#admin = kafka.admin()
+    this.#mirrors = new Mirrors(kafka)
   }
 
   /** null if the topic accepts writes, or if the user may not see mirrors. */
@@ -30,7 +32,7 @@ export class MirrorWatch {
   /** Resolves to null if the user may not see mirrors. */
   async list(): Promise<MirrorRow[] | null> {
     try {
-      const all = await this.#admin.mirrors.list(OPTIONS)
+      const all = await this.#mirrors.list(OPTIONS)
       return all.map(
         ({ name, from, topics, state, lag, lagMs, lastContactMs, problems, warnings, waitingFor, partitions }) => ({
           name,

@@ -1,5 +1,5 @@
 /** Detects cluster problems that need an operator's attention. */
-import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/client/internal'
+import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/platform'
 import { describeLostOffsets } from '@ottla/protocol'
 import type { Problem } from '../api-types.ts'
 import { LATE_MS, lagThresholdMs, statusOf, timeLagOf, totalLag } from './group-status.ts'

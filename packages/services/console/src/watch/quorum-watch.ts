@@ -1,6 +1,6 @@
 /** Polls the quorum in the background, because the request is slow without a controller and must not delay pages. */
 import type { Kafka } from '@ottla/client'
-import { type HealthProblem, probeQuorum, quorumProblems } from '@ottla/client/internal'
+import { type HealthProblem, probeQuorum, quorumProblems } from '@ottla/platform'
 import type { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { type ClusterSnapshot, checkFailureText } from './snapshot.ts'
 

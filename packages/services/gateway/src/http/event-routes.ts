@@ -1,8 +1,8 @@
 /** Server-sent events, and the tokens for them. */
 
 import { stringifyJson } from '@ottla/base'
-import { rightsOfTopics } from '@ottla/client/internal'
 import { SAFE_HEADERS } from '@ottla/http'
+import { rightsOfTopics } from '@ottla/platform'
 import * as v from 'valibot'
 import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
@@ -66,7 +66,7 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
   if (names.length === 0) {
     throw new GatewayError(422, 'Specify the topics that the token grants access to in `read` or `write`')
   }
-  const rights = await rightsOfTopics(caller.kafka.engine, names)
+  const rights = await rightsOfTopics(caller.kafka, names)
   for (const [at, { mayRead, mayWrite, isMissing }] of rights.entries()) {
     const name = names[at]!
     if (isMissing) throw new GatewayError(40_401, `The topic ${name} does not exist`)

@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers'
 import type { Timer } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
-import { topicRights } from '@ottla/client/internal'
+import { topicRights } from '@ottla/platform'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { detach } from '../records/detach.ts'
@@ -39,7 +39,7 @@ interface FeedOptions {
 
 /** Resolves to true if the caller also sees encrypted fields. Rejects with GatewayError or a KafkaError. */
 export async function checkReader(caller: Caller, topic: string): Promise<boolean> {
-  const { mayRead, isMissing } = await topicRights(caller.kafka.engine, topic)
+  const { mayRead, isMissing } = await topicRights(caller.kafka, topic)
   if (isMissing) throw new GatewayError(40_401, `The topic ${topic} does not exist`)
   if (!mayRead) throw new GatewayError(40_301, `This needs the permission READ for the topic ${topic}`)
   return await mayDecrypt(caller, topic)

@@ -10,7 +10,8 @@ import {
   splitWindowedKey,
 } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
-import { sizeOfRecord, unmaskRefusal } from '@ottla/client/internal'
+import { sizeOfRecord } from '@ottla/client/internal'
+import { unmaskRefusal } from '@ottla/platform'
 import {
   type DecodeOptions,
   decodeValue,
@@ -66,7 +67,7 @@ export interface Rendered {
 
 /** The gateway may have the keys for all callers. So decryption needs the same permission as in the console. */
 export async function mayDecrypt({ kafka, registry }: Caller, topic: string): Promise<boolean> {
-  return registry !== null && (await unmaskRefusal(kafka.engine, topic)) === null
+  return registry !== null && (await unmaskRefusal(kafka, topic)) === null
 }
 
 /** JSON is charged only when it is complete, so each principal renders one large record at a time. */

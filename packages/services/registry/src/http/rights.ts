@@ -3,7 +3,7 @@
  * `TOPIC-key` and `TOPIC-value`.
  */
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import type { TopicRights } from '@ottla/client/internal'
+import type { TopicRights } from '@ottla/platform'
 import { topicOf } from '../enforcement.ts'
 import { RegistryError } from '../errors.ts'
 import type { EnforcementPermission } from '../rules.ts'

@@ -1,6 +1,6 @@
 import { Mutex } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { TopicLog } from '@ottla/client/internal'
+import { TopicLog } from '@ottla/platform'
 
 type Options = Parameters<typeof TopicLog.open>[1]
 type Records = Parameters<TopicLog['append']>[0]

@@ -1,5 +1,5 @@
 import { MetricRegistry } from '@ottla/base'
-import { isAllowedOnCluster } from '@ottla/client/internal'
+import { isAllowedOnCluster } from '@ottla/platform'
 import { AclOperation } from '@ottla/protocol'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError } from '../errors.ts'
@@ -8,7 +8,7 @@ import { Rights, topicsOf } from '../statements/rights.ts'
 
 /** The labels name every user's queries, so this needs the same permission as a broker's metrics. */
 export async function metricsResponse({ server, caller }: Call): Promise<Response> {
-  if (caller.id !== '' && (await isAllowedOnCluster(caller.kafka.engine, AclOperation.DESCRIBE)) !== true) {
+  if (caller.id !== '' && (await isAllowedOnCluster(caller.kafka, AclOperation.DESCRIBE)) !== true) {
     throw new ServerError(FORBIDDEN, 'the metrics need the permission DESCRIBE for the cluster')
   }
   const { log, runners, options } = server

@@ -5,7 +5,8 @@
  */
 import { type ControlResources, SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { type Acl, type Kafka, KafkaError } from '@ottla/client'
-import { bindingOf, fetchControlResources, fetchSecurityContext, mayAlterCluster } from '@ottla/client/internal'
+import { bindingOf, fetchControlResources, fetchSecurityContext } from '@ottla/client/internal'
+import { mayAlterCluster } from '@ottla/platform'
 import {
   type AclBinding,
   AclIndex,
@@ -112,7 +113,7 @@ export async function grantsFor(query: PersistentQuery, caller: Caller, kafka: K
   if (acls === null) return undefined
   const [context, isAdministrator, control] = await Promise.all([
     fetchSecurityContext(caller.kafka.engine),
-    mayAlterCluster(caller.kafka.engine),
+    mayAlterCluster(caller.kafka),
     fetchControlResources(kafka.engine),
   ])
   if (context?.staticUsers?.superUsers.includes(context.principal) === true) {

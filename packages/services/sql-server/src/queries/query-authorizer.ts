@@ -2,7 +2,7 @@ import { LruCache, settledWithin } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { fetchSecurityContext } from '@ottla/client/internal'
 import type { PersistentQuery, SchemaAccess } from '@ottla/sql'
-import { type CommandLog, type Entry } from '../statements/command-log.ts'
+import type { CommandLog, Entry } from '../statements/command-log.ts'
 import { type Acls, allowsAnySubject, assumedGrants, findRevoked, type Grant, listAcls } from './grants.ts'
 
 export const RECHECK_INTERVAL_MS = 2500

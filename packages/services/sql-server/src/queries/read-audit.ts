@@ -4,7 +4,7 @@
  * the audit topic.
  */
 import { LruCache } from '@ottla/base'
-import { readRanges } from '@ottla/client/internal'
+import { readRanges } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
 
 /** Brokers aggregate reads, so one fetch covers a burst of pull queries. */

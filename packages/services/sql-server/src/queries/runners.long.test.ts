@@ -1,4 +1,4 @@
-import { readRanges } from '@ottla/client/internal'
+import { readRanges } from '@ottla/client'
 import { SqlClient } from '@ottla/sql/client'
 import { expect, it, vi } from 'vitest'
 import { inserts, ORDERS, queriesOf, rowsOf, SALES, SOON, setUp } from '../servers.test-support.ts'

@@ -3,7 +3,7 @@
 import { randomUuid, type Timer } from '@ottla/base'
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { TopicLog, topicRights } from '@ottla/client/internal'
+import { TopicLog, topicRights } from '@ottla/platform'
 import { PeerAuthenticator } from '@ottla/service-kit'
 import { Catalog, type Command } from '@ottla/sql'
 import type { CommandStatus } from '@ottla/sql/client'
@@ -74,7 +74,7 @@ export class CommandLog {
 
   /** Resolves when the catalog has all commands of all servers. Only the first command creates the topic. */
   async catchUp(): Promise<void> {
-    if (this.#log === null && (await topicRights(this.#kafka.engine, SQL_COMMANDS_TOPIC)).isMissing) return
+    if (this.#log === null && (await topicRights(this.#kafka, SQL_COMMANDS_TOPIC)).isMissing) return
     await (await this.#openLog()).catchUp()
   }
 

@@ -1,6 +1,6 @@
 /** Persistent queries run under the server's account, so the server first checks the caller's ACLs with the brokers. */
 import type { Kafka } from '@ottla/client'
-import { rightsOfTopics, type TopicRights } from '@ottla/client/internal'
+import { rightsOfTopics, type TopicRights } from '@ottla/platform'
 import type { PersistentQuery } from '@ottla/sql'
 import { FORBIDDEN, ServerError } from '../errors.ts'
 
@@ -14,7 +14,7 @@ export class Rights {
   /** Topics that are not in `topics` count as denied. Rejects with KafkaError. */
   static async of(kafka: Kafka, topics: Iterable<string>): Promise<Rights> {
     const names = [...new Set(topics)]
-    const rights = names.length === 0 ? [] : await rightsOfTopics(kafka.engine, names)
+    const rights = names.length === 0 ? [] : await rightsOfTopics(kafka, names)
     return new Rights(new Map(names.map((name, at) => [name, rights[at]!])))
   }
 

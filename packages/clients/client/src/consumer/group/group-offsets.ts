@@ -1,4 +1,4 @@
-import { type Uuid, ZERO_UUID } from '@ottla/base'
+import { groupBy, type Uuid, ZERO_UUID } from '@ottla/base'
 import {
   ErrorCode,
   OffsetCommitRequestType,
@@ -10,7 +10,6 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
-import { groupBy } from '../../group-by.ts'
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata } from './membership.ts'
 

@@ -3,6 +3,7 @@
  * changes.
  */
 
+import { addToGroup } from '@ottla/base'
 import {
   ConsumerProtocolAssignmentType,
   ConsumerProtocolSubscriptionType,
@@ -12,7 +13,6 @@ import {
   encodeConsumerMessage,
 } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import { addToGroup } from '../../group-by.ts'
 import type { GroupMemberInfo, MemberAssignment } from './assignor.ts'
 
 const NEWEST_VERSION = 3

@@ -1,5 +1,5 @@
+import { addToGroup } from '@ottla/base'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import { addToGroup } from '../../group-by.ts'
 import type { TopicPartitions } from '../types/offsets.ts'
 
 type Selection = readonly { readonly topic: string; readonly partitions?: readonly number[] }[]

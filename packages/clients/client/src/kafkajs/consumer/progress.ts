@@ -1,6 +1,5 @@
-import type { Clock } from '@ottla/base'
+import { type Clock, groupBy } from '@ottla/base'
 import { type AssignedPartition, keyOf } from '../../consumer/assigned-partition.ts'
-import { groupBy } from '../../group-by.ts'
 import type { OffsetToCommit } from '../../producer/transactions.ts'
 import type { Offsets } from '../types/offsets.ts'
 

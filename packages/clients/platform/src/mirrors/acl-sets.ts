@@ -1,7 +1,9 @@
 /** Compares the ACLs of two clusters, one of which may have literal copies of the other's patterns. */
+
+import { groupBy } from '@ottla/base'
+import type { Acl } from '@ottla/client'
+import { bindingOf } from '@ottla/client/internal'
 import { AclIndex, AclOperation, type ControlResources, isExplicitAcl, requiresLiteralAcl } from '@ottla/protocol'
-import { groupBy } from '../../group-by.ts'
-import { type Acl, bindingOf } from '../acls.ts'
 
 type IndexedAcls = AclIndex<ReturnType<typeof bindingOf> & { readonly acl: Acl }>
 

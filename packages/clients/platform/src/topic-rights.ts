@@ -1,5 +1,7 @@
 import { settledWithin } from '@ottla/base'
 import { SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
+import type { Kafka } from '@ottla/client'
+import { anyBroker } from '@ottla/client/internal'
 import {
   AclOperation,
   createMetadataRequestTopic,
@@ -7,8 +9,6 @@ import {
   type MetadataRequest,
   MetadataRequestType,
 } from '@ottla/protocol'
-import { anyBroker } from './destination.ts'
-import type { Engine } from './engine.ts'
 
 /** The first version of Metadata that contains permissions. */
 const FIRST_VERSION_WITH_PERMISSIONS = 8
@@ -27,18 +27,18 @@ export interface TopicRights {
 }
 
 /** Fetches the user's authorized operations on a topic. Rejects with a KafkaError. */
-export async function topicRights(engine: Engine, topic: string): Promise<TopicRights> {
-  return (await rightsOfTopics(engine, [topic]))[0]!
+export async function topicRights(kafka: Kafka, topic: string): Promise<TopicRights> {
+  return (await rightsOfTopics(kafka, [topic]))[0]!
 }
 
 /** Fetches the user's authorized operations on each topic, in input order. */
-export async function rightsOfTopics(engine: Engine, names: readonly string[]): Promise<TopicRights[]> {
+export async function rightsOfTopics(kafka: Kafka, names: readonly string[]): Promise<TopicRights[]> {
   const body = MetadataRequestType.create({
     topics: names.map((name) => createMetadataRequestTopic({ name })),
     allowAutoTopicCreation: false,
     includeTopicAuthorizedOperations: true,
   })
-  const { topics } = await engine.attempt(
+  const { topics } = await kafka.engine.attempt(
     { ...MetadataRequestType, minVersion: FIRST_VERSION_WITH_PERMISSIONS },
     body,
     anyBroker,
@@ -54,18 +54,18 @@ export async function rightsOfTopics(engine: Engine, names: readonly string[]): 
 }
 
 /** Whether the user has ALTER for the cluster (KIP-430). null if the broker is too old to report it. */
-export function mayAlterCluster(engine: Engine): Promise<boolean | null> {
-  return isAllowedOnCluster(engine, ALTER)
+export function mayAlterCluster(kafka: Kafka): Promise<boolean | null> {
+  return isAllowedOnCluster(kafka, ALTER)
 }
 
 /** Like `mayAlterCluster`, for any `AclOperation`. */
-export async function isAllowedOnCluster(engine: Engine, operation: number): Promise<boolean | null> {
+export async function isAllowedOnCluster(kafka: Kafka, operation: number): Promise<boolean | null> {
   const body = (version: number): MetadataRequest =>
     MetadataRequestType.create({
       topics: [],
       includeClusterAuthorizedOperations: version >= FIRST_VERSION_WITH_PERMISSIONS,
     })
-  const response = await engine.call(MetadataRequestType, body, anyBroker, {
+  const response = await kafka.engine.call(MetadataRequestType, body, anyBroker, {
     maxVersion: LAST_VERSION_WITH_CLUSTER_PERMISSIONS,
   })
   const operations = response.clusterAuthorizedOperations
@@ -77,17 +77,17 @@ export async function isAllowedOnCluster(engine: Engine, operation: number): Pro
  * ALTER_CONFIGS for a name that no topic has. Kafka's tools can grant it, it allows nothing else, and READ for all
  * topics does not include it. Rejects with a KafkaError.
  */
-export async function unmaskRefusal(engine: Engine, topic: string, user: string | null = null): Promise<string | null> {
+export async function unmaskRefusal(kafka: Kafka, topic: string, user: string | null = null): Promise<string | null> {
   const name = UNMASK_PREFIX + topic
-  if ((await topicRights(engine, name)).mayAlterConfigs) return null
+  if ((await topicRights(kafka, name)).mayAlterConfigs) return null
   const command = `ottla acl add alter-configs --user ${user ?? 'NAME'} --topic ${name}`
   return `that needs the permission ALTER_CONFIGS for the topic name ${name}. An administrator grants it with \`${command}\``
 }
 
 /** True if a broker promptly confirms that no schema registry has used this cluster. */
-export async function hasNoSchemas(engine: Engine): Promise<boolean> {
+export async function hasNoSchemas(kafka: Kafka): Promise<boolean> {
   let isMissing = false
-  const pending = topicRights(engine, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
-  await settledWithin(engine.world.clock, SCHEMAS_PROBE_TIMEOUT_MS, pending)
+  const pending = topicRights(kafka, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
+  await settledWithin(kafka.engine.world.clock, SCHEMAS_PROBE_TIMEOUT_MS, pending)
   return isMissing
 }

@@ -1,5 +1,17 @@
 /** The state of the old source that refers to the records that a failback removes. */
+
 import { ledgerHandoverRecord, randomUuid } from '@ottla/base'
+import { type CommittedOffset, type Kafka, partial, type TopicPartition } from '@ottla/client'
+import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
+import {
+  commitOffsets,
+  fetchBatches,
+  isLedger,
+  partitionName,
+  type Range,
+  setShareOffsets,
+  transactionCoordinator,
+} from '@ottla/client/internal'
 import {
   AclOperation,
   batchBaseOffset,
@@ -7,18 +19,7 @@ import {
   batchProducerId,
   InitProducerIdRequestType,
 } from '@ottla/protocol'
-import { ledgerTopicOf } from '../../dead-letters/headers.ts'
-import { isLedger } from '../../dead-letters/is-ledger.ts'
-import type { TopicPartition } from '../../engine/call-leaders.ts'
-import { transactionCoordinator } from '../../engine/destination.ts'
-import { fetchBatches } from '../../engine/fetch-batches.ts'
-import { isAllowedOnCluster } from '../../engine/topic-rights.ts'
-import type { Kafka } from '../../kafka.ts'
-import type { Range } from '../../store/committed-records.ts'
-import { type CommittedOffset, commitOffsets } from '../committed.ts'
-import { partial } from '../partial.ts'
-import { partitionName } from '../partitions.ts'
-import { setShareOffsets } from '../share-groups.ts'
+import { isAllowedOnCluster } from '../topic-rights.ts'
 import { batchesOf } from './verify.ts'
 
 /** The offsets at which the logs diverge, by topic and partition. */
@@ -81,7 +82,7 @@ export async function openTransactions(old: Kafka, topics: Truncations): Promise
 /** Brokers silently omit the groups and transactions that the caller may not describe, so a failback misses them. */
 export async function describeUnchecked(old: Kafka, removed: readonly Range[], topics: Truncations): Promise<string[]> {
   const lines: string[] = []
-  if (removed.length > 0 && (await isAllowedOnCluster(old.engine, AclOperation.DESCRIBE)) === false) {
+  if (removed.length > 0 && (await isAllowedOnCluster(old, AclOperation.DESCRIBE)) === false) {
     lines.push(
       'groups that you may not describe are not rewound, and may skip records. You need DESCRIBE on the cluster to list all groups',
     )
@@ -124,7 +125,7 @@ export async function findAbortedBatches(current: Kafka, old: Kafka, removed: re
     const cut = aborted.filter(({ firstOffset }) => firstOffset < stoppedAt)
     const starts = new Map(cut.map(({ producerId, firstOffset }) => [Number(producerId), firstOffset]))
     const from = Math.max(await offsetOf(old, 'start'), Math.min(stoppedAt, ...starts.values()))
-    for await (const batch of batchesOf(old.engine, { ...at, from, to: stoppedAt })) {
+    for await (const batch of batchesOf(old, { ...at, from, to: stoppedAt })) {
       const baseOffset = batchBaseOffset(batch, 0)
       if (baseOffset >= (starts.get(batchProducerId(batch, 0)) ?? Infinity)) {
         batches.push({ ...at, from: baseOffset, to: batchNextOffset(batch, 0) })

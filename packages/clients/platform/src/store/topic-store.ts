@@ -1,12 +1,7 @@
+import { type AdminCallOptions, type ConsumerRecord, type Kafka, KafkaError, Producer, partial } from '@ottla/client'
+import { TopicReader } from '@ottla/client/internal'
 import type { BatchLimits } from '@ottla/protocol'
-import { type AdminCallOptions, partial } from '../admin/partial.ts'
-import { Topics } from '../admin/topics.ts'
-import type { ConsumerRecord } from '../consumer/record.ts'
-import type { Engine } from '../engine/engine.ts'
-import { KafkaError } from '../errors.ts'
-import { Producer } from '../producer/producer.ts'
 import { type CompactedTopic, checkCompacted, prepareCompacted } from './compacted-topic.ts'
-import { TopicReader } from './topic-reader.ts'
 
 interface TopicStoreOptions<T> extends CompactedTopic {
   /** A record's key is this prefix plus the name of its entry. Other records are ignored. */
@@ -26,17 +21,17 @@ const ENTRY_OVERHEAD_BYTES = 128
 
 /** A typed map of JSON values in a compacted topic. Each read fetches only the records that are new. */
 export class TopicStore<T> {
-  readonly #engine: Engine
+  readonly #kafka: Kafka
   readonly #options: TopicStoreOptions<T>
   readonly #reader: TopicReader
   readonly #entries = new Map<string, T>()
   readonly #sizes = new Map<string, number>()
   #bytes = 0
 
-  constructor(engine: Engine, options: TopicStoreOptions<T>) {
-    this.#engine = engine
+  constructor(kafka: Kafka, options: TopicStoreOptions<T>) {
+    this.#kafka = kafka
     this.#options = options
-    this.#reader = new TopicReader(engine, {
+    this.#reader = new TopicReader(kafka.engine, {
       topic: options.topic,
       batchLimits: BATCH_LIMITS,
       apply: (record) => this.#apply(record),
@@ -70,7 +65,7 @@ export class TopicStore<T> {
     this.#checkSize(value)
     const explain = explainDenial(`WRITE for the topic ${topic}, and CREATE if it does not exist yet`)
     await this.#ensureTopic().catch(explain)
-    await using producer = new Producer(this.#engine, { traced: 'none', allowAutoTopicCreation: false })
+    await using producer = new Producer(this.#kafka.engine, { traced: 'none', allowAutoTopicCreation: false })
     await producer
       .send(topic, { key: prefix + name, value, ...(partition !== undefined && { partition }) })
       .catch(explain)
@@ -78,9 +73,9 @@ export class TopicStore<T> {
 
   async #ensureTopic(): Promise<void> {
     const { topic } = this.#options
-    const { failed } = await partial(new Topics(this.#engine).describe(topic))
-    if (failed.size > 0) return await prepareCompacted(this.#engine, this.#options)
-    await checkCompacted(this.#engine, topic).catch((error: unknown) => {
+    const { failed } = await partial(this.#kafka.admin().topics.describe(topic))
+    if (failed.size > 0) return await prepareCompacted(this.#kafka, this.#options)
+    await checkCompacted(this.#kafka, topic).catch((error: unknown) => {
       // Writing does not require DESCRIBE_CONFIGS.
       if (!isDenial(error)) throw error
     })

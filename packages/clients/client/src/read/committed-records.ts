@@ -18,6 +18,9 @@ export interface Range extends TopicPartition {
   readonly to: number
 }
 
+/** Bounds the time for which one hostile batch can block the console. */
+export const SMALL_BATCH_LIMITS: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
+
 const FETCH_BYTES = 512 * 1024
 const RETRY_BACKOFF_MS = 200
 const RECORDS_PER_YIELD = 500

@@ -1,8 +1,6 @@
 /** Compares a compacted partition by key, because each cluster compacts on its own schedule. */
-import type { ConsumerRecord } from '../../consumer/record.ts'
-import type { Engine } from '../../engine/engine.ts'
-import { committedRecords, type Range } from '../../store/committed-records.ts'
-import { Offsets } from '../offsets.ts'
+import type { ConsumerRecord, Kafka } from '@ottla/client'
+import { committedRecords, type Range } from '@ottla/client/internal'
 
 export interface Difference {
   readonly offset: number
@@ -10,7 +8,7 @@ export interface Difference {
 }
 
 type Side = 'source' | 'mirror'
-type Engines = Readonly<Record<Side, Engine>>
+type Clients = Readonly<Record<Side, Kafka>>
 
 const MAX_UNMATCHED_BYTES = 512 << 20
 const ENTRY_OVERHEAD_BYTES = 100
@@ -20,9 +18,9 @@ const REASONS = {
 } as const
 
 /** Only one side may have a value if a later record has the same key. Returns the first value without such a record. */
-export async function compareKeys(engines: Engines, range: Range): Promise<Difference | null> {
+export async function compareKeys(clients: Clients, range: Range): Promise<Difference | null> {
   const endOf = async (side: Side, isolation: 'committed' | 'uncommitted' = 'committed'): Promise<number> =>
-    (await new Offsets(engines[side]).list(range, 'end', { isolation }))[0]!.offset
+    (await clients[side].admin().offsets.list(range, 'end', { isolation }))[0]!.offset
   const [mirrorStable, sourceStable] = [await endOf('mirror'), await endOf('source')]
   const to = Math.min(range.to, mirrorStable, sourceStable)
   if (mirrorStable < Math.min(range.to, sourceStable) && (await endOf('source', 'uncommitted')) === range.to) {
@@ -31,7 +29,7 @@ export async function compareKeys(engines: Engines, range: Range): Promise<Diffe
 
   const unmatched = new Map<string, { readonly offset: number; readonly side: Side }>()
   let bytes = 0
-  for await (const { source, mirror } of pairsOf(engines, { ...range, to })) {
+  for await (const { source, mirror } of pairsOf(clients, { ...range, to })) {
     const record = (source ?? mirror)!
     const { offset } = record
     const key = keyOf(record)
@@ -48,7 +46,7 @@ export async function compareKeys(engines: Engines, range: Range): Promise<Diffe
   }
   // The record that replaced a value may be beyond the common range.
   for (const side of ['source', 'mirror'] as const) {
-    for await (const record of recordsOf(engines[side], { ...range, from: to, to: await endOf(side) })) {
+    for await (const record of recordsOf(clients[side], { ...range, from: to, to: await endOf(side) })) {
       if (unmatched.size === 0) break
       if (unmatched.get(keyOf(record))?.side !== side) unmatched.delete(keyOf(record))
     }
@@ -58,10 +56,10 @@ export async function compareKeys(engines: Engines, range: Range): Promise<Diffe
 }
 
 /** Joins the committed records of both sides by offset. */
-async function* pairsOf(engines: Engines, range: Range): AsyncGenerator<Partial<Record<Side, ConsumerRecord>>> {
-  const mirrored = recordsOf(engines.mirror, range)
+async function* pairsOf(clients: Clients, range: Range): AsyncGenerator<Partial<Record<Side, ConsumerRecord>>> {
+  const mirrored = recordsOf(clients.mirror, range)
   let next = await mirrored.next()
-  for await (const source of recordsOf(engines.source, range)) {
+  for await (const source of recordsOf(clients.source, range)) {
     for (; !next.done && next.value.offset < source.offset; next = await mirrored.next()) yield { mirror: next.value }
     if (next.done || next.value.offset > source.offset) {
       yield { source }
@@ -73,8 +71,8 @@ async function* pairsOf(engines: Engines, range: Range): AsyncGenerator<Partial<
   for (; !next.done; next = await mirrored.next()) yield { mirror: next.value }
 }
 
-async function* recordsOf(engine: Engine, range: Range): AsyncGenerator<ConsumerRecord> {
-  for await (const records of committedRecords(engine, range, {})) yield* records
+async function* recordsOf(kafka: Kafka, range: Range): AsyncGenerator<ConsumerRecord> {
+  for await (const records of committedRecords(kafka.engine, range, {})) yield* records
 }
 
 function keyOf({ key }: ConsumerRecord): string {

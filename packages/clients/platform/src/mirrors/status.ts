@@ -1,7 +1,7 @@
 /** The status of a mirror, from its configs and the reports of the brokers. */
+
+import type { TopicInfo, TopicPartition } from '@ottla/client'
 import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
-import type { TopicPartition } from '../../engine/call-leaders.ts'
-import type { TopicInfo } from '../../engine/metadata.ts'
 import { type MirrorReports, type PartitionReport, type ReportedState, reportedName } from './reports.ts'
 
 /** What a mirror copies, and from where. */

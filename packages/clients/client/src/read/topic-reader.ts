@@ -9,10 +9,10 @@ import type { PositionReset } from '../consumer/options.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
+import { retryOnUnknownTopic } from '../engine/retry-unknown-topic.ts'
 import { findTruncation } from '../engine/truncation.ts'
 import { KafkaError } from '../errors.ts'
 import { committedRecords } from './committed-records.ts'
-import { retryOnUnknownTopic } from './compacted-topic.ts'
 
 export interface TopicReaderOptions {
   readonly topic: string

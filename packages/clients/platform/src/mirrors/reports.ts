@@ -2,10 +2,10 @@
  * The records of the topic `_ottla_mirrors`. Each broker reports the mirrored partitions that it leads, and one broker
  * reports about the mirror as a whole. Times are in ms since the epoch, by the clock of the broker.
  */
+
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
-import type { Engine } from '../../engine/engine.ts'
-import { TopicStore } from '../../store/topic-store.ts'
-import type { AdminCallOptions } from '../partial.ts'
+import type { AdminCallOptions, Kafka } from '@ottla/client'
+import { TopicStore } from '../store/topic-store.ts'
 
 /**
  * A switchover waits for the first four states:
@@ -76,8 +76,8 @@ export const brokerReportKey = (linkId: string, brokerId: number): string => `${
 export class MirrorReports {
   readonly #store: TopicStore<unknown>
 
-  constructor(engine: Engine) {
-    this.#store = new TopicStore(engine, { topic: MIRROR_STATUS_TOPIC, parse: (json) => json })
+  constructor(kafka: Kafka) {
+    this.#store = new TopicStore(kafka, { topic: MIRROR_STATUS_TOPIC, parse: (json) => json })
   }
 
   /** Reads the topic to its end. A missing topic has no reports. Throws a KafkaError. */

@@ -1,12 +1,11 @@
 /** Failback: the former source becomes a mirror of the cluster that took over. */
+
 import { ZERO_UUID } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
+import { type Admin, type Kafka, KafkaError, partial } from '@ottla/client'
+import type { Range } from '@ottla/client/internal'
 import type { MirrorTopicState } from '@ottla/protocol'
-import { KafkaError } from '../../errors.ts'
-import type { Kafka } from '../../kafka.ts'
-import type { Range } from '../../store/committed-records.ts'
-import type { Admin } from '../admin.ts'
-import { partial } from '../partial.ts'
+import { Mirrors } from './mirrors.ts'
 import {
   describeUnchecked,
   fenceProducers,
@@ -40,10 +39,17 @@ export interface ReversePlan {
 /** Plans a failback of the stopped mirror `name` on `current`. Throws INVALID_ARGUMENT if failback is impossible. */
 export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: string): Promise<ReversePlan> {
   const [current, old] = [currentKafka.admin(), oldKafka.admin()]
-  const { state, topics, exclude = '', groups, schemas = true, acls = false } = await current.mirrors.describe(name)
+  const {
+    state,
+    topics,
+    exclude = '',
+    groups,
+    schemas = true,
+    acls = false,
+  } = await new Mirrors(currentKafka).describe(name)
   if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
   const [stored, currentCluster, oldCluster] = await Promise.all([
-    current.mirrors.stored(),
+    new Mirrors(currentKafka).stored(),
     current.cluster.describe(),
     old.cluster.describe(),
   ])
@@ -103,12 +109,12 @@ export async function beginReverse(
   const [conflict] = plan.acls.conflicts
   if (conflict !== undefined) throw invalid(`${describeAclConflict(conflict)}. Nothing was changed`)
   for (const acl of plan.acls.revoked) await old.acls.delete(acl)
-  const existing = (await old.mirrors.list()).find((one) => one.name === name)
+  const existing = (await new Mirrors(oldKafka).list()).find((one) => one.name === name)
   // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
-  const predecessor = existing?.state === 'stopped' ? await retireMirror(old, name, plan) : {}
+  const predecessor = existing?.state === 'stopped' ? await retireMirror(oldKafka, name, plan) : {}
   if (existing?.state !== 'paused' || existing.from !== connection.from) {
     const settings = { ...plan.settings, ...connection, ...predecessor, isFailback: true }
-    await old.mirrors.createWith(name, settings, 'paused', plan.topicStates)
+    await new Mirrors(oldKafka).createWith(name, settings, 'paused', plan.topicStates)
   }
   await fenceProducers(oldKafka, await openTransactions(oldKafka, plan.topicStates))
   const extra = await extraRecords(old, plan.topicStates)
@@ -123,15 +129,15 @@ export async function beginReverse(
  * Deletes a stopped mirror, unless it had the same source as the new one. That one must be replaced in one step,
  * because the brokers forget which ACLs a deleted mirror has copied.
  */
-async function retireMirror(old: Admin, name: string, plan: ReversePlan): Promise<{ previousId?: string }> {
-  const { links, topicStates } = await old.mirrors.stored()
+async function retireMirror(oldKafka: Kafka, name: string, plan: ReversePlan): Promise<{ previousId?: string }> {
+  const { links, topicStates } = await new Mirrors(oldKafka).stored()
   const { id } = links.get(name)!
   const hasSameSource = [...topicStates].some(
     ([topic, { linkId, sourceClusterId }]) =>
       linkId === id && sourceClusterId === plan.topicStates.get(topic)?.sourceClusterId,
   )
   if (hasSameSource) return { previousId: id }
-  await old.mirrors.delete(name)
+  await new Mirrors(oldKafka).delete(name)
   return {}
 }
 

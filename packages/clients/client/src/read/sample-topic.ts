@@ -1,8 +1,7 @@
 import { Offsets } from '../admin/offsets.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
-import { SMALL_BATCH_LIMITS } from '../dead-letters/ledger.ts'
 import type { Engine } from '../engine/engine.ts'
-import { committedRecords } from './committed-records.ts'
+import { committedRecords, SMALL_BATCH_LIMITS } from './committed-records.ts'
 
 const MAX_PARTITIONS = 16
 const OFFSETS_PER_END = 20

@@ -1,13 +1,17 @@
 /** Decides whether a cluster is healthy. The command line and the console share these rules. */
+
+import {
+  type Admin,
+  isUnavailableApi,
+  KafkaError,
+  type LogDirectory,
+  partial,
+  type Quorum,
+  type QuorumReplica,
+  type TopicInfo,
+} from '@ottla/client'
+import { broker, describeQuorum, type Engine, findHangingTransactions, topicInfo } from '@ottla/client/internal'
 import { describeLostOffsets, ErrorCode, MetadataRequestType, type OpenTransaction } from '@ottla/protocol'
-import { broker } from '../engine/destination.ts'
-import type { Engine } from '../engine/engine.ts'
-import { type TopicInfo, topicInfo } from '../engine/metadata.ts'
-import { isUnavailableApi, KafkaError } from '../errors.ts'
-import type { Admin } from './admin.ts'
-import { describeQuorum, type LogDirectory, type Quorum, type QuorumReplica } from './cluster.ts'
-import { findHangingTransactions } from './hanging-transactions.ts'
-import { partial } from './partial.ts'
 
 export interface HealthProblem {
   readonly kind: 'controller' | 'broker' | 'directory' | 'partition'

@@ -1,5 +1,7 @@
 import { type OptionRules, option, type Random, sleep } from '@ottla/base'
 import { DEFAULT_MIRROR_EXCLUDE } from '@ottla/base/system-topics'
+import { type AdminCallOptions, type Configs, type Kafka, KafkaError } from '@ottla/client'
+import { CALL_OPTIONS, checkOptions, parseAddress, throwIfAborted } from '@ottla/client/internal'
 import {
   type DesiredMirrorState,
   MAX_PRODUCER_ID_FLOOR,
@@ -12,15 +14,6 @@ import {
   PRODUCER_ID_FLOOR,
   parseMirrorLink,
 } from '@ottla/protocol'
-import { checkOptions } from '../../check-options.ts'
-import { parseAddress } from '../../engine/channels.ts'
-import { throwIfAborted } from '../../engine/deadline.ts'
-import type { Engine } from '../../engine/engine.ts'
-import { KafkaError } from '../../errors.ts'
-import { Configs } from '../configs.ts'
-import { CALL_OPTIONS } from '../option-names.ts'
-import type { AdminCallOptions } from '../partial.ts'
-import { Topics } from '../topics.ts'
 import { MirrorReports } from './reports.ts'
 import { type MirrorSettings, type MirrorStatus, statusOf } from './status.ts'
 
@@ -45,22 +38,25 @@ const MIN_PRODUCER_ID_FLOOR = 2 ** 40
 const WAIT_OPTIONS: OptionRules<MirrorWaitOptions> = { signal: option.signal, onStatus: option.function }
 
 /**
- * `admin.mirrors`: read-only copies of the topics of another cluster, with the same offsets. The cluster of this client
+ * Administers read-only copies of the topics of another cluster, with the same offsets. The cluster of the client
  * is the target, and must be Ottla. Changes need ALTER and ALTER_CONFIGS on the cluster. The status needs
  * DESCRIBE_CONFIGS on the cluster, and READ on the topic `_ottla_mirrors`.
  *
  * A name that does not exist, and a call that the state of the mirror does not allow, throw INVALID_ARGUMENT.
+ *
+ *     const mirrors = new Mirrors(kafka)
+ *     await mirrors.promote('dr')
  */
 export class Mirrors {
-  readonly #engine: Engine
+  readonly #kafka: Kafka
   readonly #configs: Configs
   readonly #reports: MirrorReports
 
-  /** @internal */
-  constructor(engine: Engine) {
-    this.#engine = engine
-    this.#configs = new Configs(engine)
-    this.#reports = new MirrorReports(engine)
+  /** Uses the connections of `kafka`, so there is nothing to close. */
+  constructor(kafka: Kafka) {
+    this.#kafka = kafka
+    this.#configs = kafka.admin().configs
+    this.#reports = new MirrorReports(kafka)
   }
 
   /** Resolves when the cluster has stored the mirror. `describe` tells whether the brokers reach the source. */
@@ -83,7 +79,7 @@ export class Mirrors {
     if (!MIRROR_NAME_PATTERN.test(name)) {
       throw invalid(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
     }
-    const { random } = this.#engine.world
+    const { random } = this.#kafka.engine.world
     const link = validateLink({
       exclude: DEFAULT_MIRROR_EXCLUDE,
       schemas: true,
@@ -119,8 +115,8 @@ export class Mirrors {
     checkOptions('`mirrors.list`', options, CALL_OPTIONS)
     const { links, topicStates } = await this.stored(options)
     if (links.size === 0) return []
-    const [topics] = await Promise.all([new Topics(this.#engine).list(options), this.#reports.catchUp(options)])
-    const inputs = { topicStates, topics, reports: this.#reports, nowMs: this.#engine.world.clock.now() }
+    const [topics] = await Promise.all([this.#kafka.admin().topics.list(options), this.#reports.catchUp(options)])
+    const inputs = { topicStates, topics, reports: this.#reports, nowMs: this.#kafka.engine.world.clock.now() }
     return [...links].map(([name, link]) => statusOf({ name, link, ...inputs }))
   }
 
@@ -214,7 +210,7 @@ export class Mirrors {
       }
       if (refusesGaps) await this.#refuseGaps(status, call)
       await onStatus?.(status)
-      await sleep(this.#engine.world.clock, POLL_MS)
+      await sleep(this.#kafka.engine.world.clock, POLL_MS)
       throwIfAborted(signal)
     }
   }
@@ -254,7 +250,7 @@ export class Mirrors {
   async #awaitPropagation(name: string, link: MirrorLink, options: AdminCallOptions): Promise<boolean> {
     const key = MIRROR_LINK_PREFIX + name
     const isVisibleOn = async (brokerId: number): Promise<boolean> => {
-      const deadline = this.#engine.deadline(PROPAGATION_TIMEOUT_MS, options.signal)
+      const deadline = this.#kafka.engine.deadline(PROPAGATION_TIMEOUT_MS, options.signal)
       do {
         const value = await this.#configs.defaultAt(brokerId, key, { ...options, totalTimeoutMs: deadline.leftMs })
         if (value === null) return false
@@ -264,7 +260,7 @@ export class Mirrors {
       return true
     }
     // Unresponsive brokers can be ignored: they cannot serve the next call either.
-    const shown = await Promise.allSettled([...this.#engine.metadata.brokers.keys()].map(isVisibleOn))
+    const shown = await Promise.allSettled([...this.#kafka.engine.metadata.brokers.keys()].map(isVisibleOn))
     return shown.every((result) => result.status === 'rejected' || result.value)
   }
 }

@@ -1,6 +1,5 @@
 /** Reads the topic that `ottla.audit.topic` names. */
-import { readRanges } from '../consumer/read-ranges.ts'
-import type { Kafka } from '../kafka.ts'
+import { type Kafka, readRanges } from '@ottla/client'
 
 export interface AuditQuery {
   readonly auditTopic: string

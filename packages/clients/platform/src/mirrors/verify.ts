@@ -1,8 +1,8 @@
 /** Compares a partition of a mirror with its source, batch by batch. */
+
+import type { Kafka, TopicPartition } from '@ottla/client'
+import { fetchBatches } from '@ottla/client/internal'
 import { batchBaseOffset, batchCrc, batchNextOffset, isCrcValid, nextBatch } from '@ottla/protocol'
-import type { TopicPartition } from '../../engine/call-leaders.ts'
-import type { Engine } from '../../engine/engine.ts'
-import { fetchBatches } from '../../engine/fetch-batches.ts'
 import { compareKeys, type Difference } from './compare-keys.ts'
 import { matchesSourceBatch } from './same-batch.ts'
 
@@ -19,11 +19,11 @@ export interface Comparison {
 
 /** Compares the offsets from `from` to `to`, which is exclusive. Both sides must have them. Throws a KafkaError. */
 export async function comparePartition(
-  engines: { readonly source: Engine; readonly mirror: Engine },
+  clients: { readonly source: Kafka; readonly mirror: Kafka },
   range: TopicPartition & { readonly from: number; readonly to: number; readonly isCompacted: boolean },
 ): Promise<Comparison> {
   const result: Comparison = { equal: 0, compacted: 0, difference: null }
-  const sides = [batchesOf(engines.source, range), batchesOf(engines.mirror, range)] as const
+  const sides = [batchesOf(clients.source, range), batchesOf(clients.mirror, range)] as const
   const next = async (side: 0 | 1): Promise<Buffer | null> => (await sides[side].next()).value ?? null
   const offsetOf = (batch: Buffer | null): number => (batch === null ? Infinity : batchBaseOffset(batch, 0))
   let [source, mirror] = await Promise.all([next(0), next(1)])
@@ -36,7 +36,7 @@ export async function comparePartition(
     if (sourceBatch !== null) source = await next(0)
     if (mirrorBatch !== null) mirror = await next(1)
   }
-  return result.compacted === 0 ? result : { ...result, difference: await compareKeys(engines, range) }
+  return result.compacted === 0 ? result : { ...result, difference: await compareKeys(clients, range) }
 }
 
 function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: boolean) {
@@ -49,11 +49,11 @@ function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: bool
 }
 
 export async function* batchesOf(
-  engine: Engine,
+  kafka: Kafka,
   range: TopicPartition & { readonly from: number; readonly to: number },
 ): AsyncGenerator<Buffer, undefined> {
   for (let offset = range.from; offset < range.to; ) {
-    const { bytes } = await fetchBatches(engine, range, offset, FETCH_BYTES)
+    const { bytes } = await fetchBatches(kafka.engine, range, offset, FETCH_BYTES)
     if (nextBatch(bytes, 0) <= 0) return
     for (let at = 0, size = 0; (size = nextBatch(bytes, at)) > 0; at += size) {
       if (batchBaseOffset(bytes, at) >= range.to) return

@@ -1,10 +1,10 @@
 import type { Timer, Uuid } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
+import type { Consumer } from '../consumer/consumer.ts'
+import type { FetchOptions } from '../consumer/options.ts'
+import type { ConsumerRecord } from '../consumer/record.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Kafka } from '../kafka.ts'
-import type { Consumer } from './consumer.ts'
-import type { FetchOptions } from './options.ts'
-import type { ConsumerRecord } from './record.ts'
 import { SameLogGuard } from './same-log-guard.ts'
 
 /** How often to check for completion. A range that ends in a transaction marker or gap delivers no final batch. */

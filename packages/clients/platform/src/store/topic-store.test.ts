@@ -1,6 +1,6 @@
+import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { Kafka } from '../kafka.ts'
 import { TopicLog } from './topic-log.ts'
 import { TopicStore } from './topic-store.ts'
 
@@ -19,7 +19,7 @@ async function open(options: { partitions?: number; maxEntryBytes?: number } = {
     await kafka.close()
     await cluster.stop()
   })
-  const store = new TopicStore(kafka.engine, { topic, prefix: 'p/', parse, ...options })
+  const store = new TopicStore(kafka, { topic, prefix: 'p/', parse, ...options })
   return { kafka, store, read: async () => Object.fromEntries(await store.read()) }
 }
 

@@ -1,8 +1,5 @@
 import { sleep } from '@ottla/base'
-import { Cluster } from '../admin/cluster.ts'
-import { Topics } from '../admin/topics.ts'
-import type { Engine } from '../engine/engine.ts'
-import { KafkaError } from '../errors.ts'
+import { type Kafka, KafkaError } from '@ottla/client'
 
 const BROKER_WAIT_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500
@@ -12,13 +9,13 @@ const POLL_INTERVAL_MS = 500
  * `default.replication.factor` is still forming, and a topic sized for it would lack replicas for good. This waits for
  * the other brokers, and throws INVALID_REPLICATION_FACTOR if they do not register in time.
  */
-export async function cappedReplicationFactor(engine: Engine, topic: string, desired: number): Promise<number> {
-  const { clock, logger } = engine.world
+export async function cappedReplicationFactor(kafka: Kafka, topic: string, desired: number): Promise<number> {
+  const { clock, logger } = kafka.engine.world
   const deadline = clock.monotonic() + BROKER_WAIT_TIMEOUT_MS
   for (let isFirst = true; ; isFirst = false) {
-    const { brokers } = await new Cluster(engine).describe()
+    const { brokers } = await kafka.admin().cluster.describe()
     if (brokers.length >= desired) return desired
-    const defaultFactor = await probeDefaultFactor(engine, topic)
+    const defaultFactor = await probeDefaultFactor(kafka, topic)
     // The controller may already know more brokers than the broker that described the cluster.
     if (defaultFactor !== 'too few brokers') return Math.min(desired, Math.max(brokers.length, defaultFactor))
     if (clock.monotonic() >= deadline) {
@@ -33,9 +30,9 @@ export async function cappedReplicationFactor(engine: Engine, topic: string, des
 }
 
 /** Validates a creation, because reading the setting needs DESCRIBE_CONFIGS on the cluster. -1 if it is unknown. */
-async function probeDefaultFactor(engine: Engine, name: string): Promise<number | 'too few brokers'> {
+async function probeDefaultFactor(kafka: Kafka, name: string): Promise<number | 'too few brokers'> {
   try {
-    const [validated] = await new Topics(engine).create({ name, partitions: 1 }, { validateOnly: true })
+    const [validated] = await kafka.admin().topics.create({ name, partitions: 1 }, { validateOnly: true })
     return validated!.replicationFactor
   } catch (error) {
     if (!(error instanceof KafkaError) || error.retriable) throw error

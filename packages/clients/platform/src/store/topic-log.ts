@@ -1,9 +1,7 @@
 import { sleep } from '@ottla/base'
-import type { Consumer } from '../consumer/consumer.ts'
-import type { Kafka } from '../kafka.ts'
-import type { Producer } from '../producer/producer.ts'
-import { type CompactedTopic, prepareCompacted, retryOnUnknownTopic } from './compacted-topic.ts'
-import { TopicReader, type TopicReaderOptions } from './topic-reader.ts'
+import type { Consumer, Kafka, Producer } from '@ottla/client'
+import { retryOnUnknownTopic, TopicReader, type TopicReaderOptions } from '@ottla/client/internal'
+import { type CompactedTopic, prepareCompacted } from './compacted-topic.ts'
 
 export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions, 'reset' | 'failsIfRecreated'> {
   /** Receives each record that has a key, in partition order. If it throws, the record is skipped with a warning. */
@@ -71,7 +69,7 @@ export class TopicLog {
 
   /** Creates the topic if it is missing. Resolves when all its records were applied. */
   static async open(kafka: Kafka, options: TopicLogOptions): Promise<TopicLog> {
-    await prepareCompacted(kafka.engine, options)
+    await prepareCompacted(kafka, options)
     await retryOnUnknownTopic(kafka.engine, () => kafka.admin().topics.describe(options.topic))
     const log = new TopicLog(kafka, options)
     log.#reader.follow(log.#consumer)

@@ -1,11 +1,11 @@
 import { compareLogs, type LogIdentity, type Uuid } from '@ottla/base'
+import { keyOf } from '../consumer/assigned-partition.ts'
+import type { PositionReset } from '../consumer/options.ts'
+import type { ConsumerRecord } from '../consumer/record.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { findTruncation } from '../engine/truncation.ts'
 import { KafkaError } from '../errors.ts'
-import { keyOf } from './assigned-partition.ts'
-import type { PositionReset } from './options.ts'
-import type { ConsumerRecord } from './record.ts'
 
 interface RangeStart extends TopicPartition {
   readonly from: number

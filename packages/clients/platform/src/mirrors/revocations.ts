@@ -1,10 +1,9 @@
 /** Keeps a grant that was revoked in the active cluster from returning with a failback. */
+
 import { forEachConcurrently } from '@ottla/base'
+import { type Acl, type Kafka, KafkaError } from '@ottla/client'
+import { fetchControlResources } from '@ottla/client/internal'
 import { type ControlResources, WILDCARD } from '@ottla/protocol'
-import { fetchControlResources } from '../../engine/security-context.ts'
-import { KafkaError } from '../../errors.ts'
-import type { Kafka } from '../../kafka.ts'
-import type { Acl } from '../acls.ts'
 import { aclCoverage, aclKey, aclsByKey, aclText, isGrant, parseAclReportEntry } from './acl-sets.ts'
 import { MirrorReports } from './reports.ts'
 
@@ -57,7 +56,7 @@ export async function planAclRevocations(
 ): Promise<AclPlan> {
   const [active, standby] = await Promise.all([listAcls(current), listAcls(old)])
   if (active === null || standby === null) return EMPTY_ACL_PLAN
-  const reports = new MirrorReports(current.engine)
+  const reports = new MirrorReports(current)
   await reports.catchUp()
   const entries = [...(reports.ofLink(linkId)?.acls ?? []), ...reports.sharedGrants(linkId)]
   const control = await fetchControlResources(old.engine)

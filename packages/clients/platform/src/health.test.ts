@@ -1,5 +1,5 @@
+import type { LogDirectory } from '@ottla/client'
 import { expect, it } from 'vitest'
-import type { LogDirectory } from './cluster.ts'
 import { directoryProblems } from './health.ts'
 
 // A broker keeps 1% of a small disk in reserve, so it rejects a batch of 1 MB with more than that free.

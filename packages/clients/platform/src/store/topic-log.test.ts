@@ -1,10 +1,10 @@
 import { type Logger, LoopBudget, silentLogger } from '@ottla/base'
+import { Kafka } from '@ottla/client'
+import { TopicReader } from '@ottla/client/internal'
 import { startKafka } from '@ottla/testing'
 import { createLossyTopic } from '@ottla/testing/test-support'
 import { expect, it } from 'vitest'
-import { Kafka } from '../kafka.ts'
 import { TopicLog } from './topic-log.ts'
-import { TopicReader } from './topic-reader.ts'
 
 it('many invalid records in a topic of state give one warning, and the valid ones are applied', async () => {
   const warnings: unknown[] = []

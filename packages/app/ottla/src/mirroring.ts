@@ -1,0 +1,9 @@
+/** Administers cluster mirroring: `new Mirrors(kafka)`. See docs/mirroring.md. */
+export {
+  type MirrorPartitionStatus,
+  type MirrorPromoteOptions,
+  type MirrorSettings,
+  type MirrorStatus,
+  Mirrors,
+  type MirrorWaitOptions,
+} from '@ottla/platform'
