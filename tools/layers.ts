@@ -269,7 +269,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'testing',
       'platform',
     ),
-    tests: below('http', 'registry', 'streams', 'testing'),
+    tests: below('http', 'registry', 'streams', 'testing', 'service-kit'),
     entryPoints: ['/test-support'],
   },
   playground: {

@@ -1,4 +1,5 @@
 // Random values with a schema go through each part that reads and writes them, and must come out equal.
+
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Decimal, parseJson } from '@ottla/base'
@@ -8,6 +9,7 @@ import { toRequestListener } from '@ottla/http'
 import { SchemaRegistry } from '@ottla/registry'
 import { encodeJsonText, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf, type SchemaSerde } from '@ottla/schema/serdes'
+import { serviceContext } from '@ottla/service-kit'
 import { Catalog, jsonText, parse, Query } from '@ottla/sql'
 import { StreamsBuilder } from '@ottla/streams'
 import { TopologyTestDriver } from '@ottla/streams/testing'
@@ -26,7 +28,7 @@ beforeAll(async () => {
   const server = createServer((request, response) => toRequestListener(served.app)(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
-  const served = await SchemaRegistry.open(connect(), { address: { host: '127.0.0.1', port } })
+  const served = await SchemaRegistry.open(serviceContext(connect()), { address: { host: '127.0.0.1', port } })
   registry = `http://127.0.0.1:${port}`
   return async () => {
     await served.close()

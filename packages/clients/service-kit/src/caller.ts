@@ -1,4 +1,4 @@
-import { CpuQuota } from '@ottla/base'
+import { type Clock, CpuQuota, type Logger, type Random } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
 import { type Credentials, loginNameOf, principalOf } from '@ottla/http/auth'
 import type { HttpError } from '@ottla/http/light'
@@ -21,6 +21,10 @@ export class Caller {
   /** The principal as it is stored in SQL commands and hashed into idempotency keys. This format must not change. */
   readonly id: string
   readonly kafka: Kafka
+  /** Shared with the client, so that it follows the clock of a test cluster. */
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly random: Random
   /** The principal's share of the event loop. Work on records and request bodies runs through it. */
   readonly cpu: CpuQuota
   /** The principal's memory for fetch responses in transit and in the buffers of consumers. */
@@ -35,14 +39,14 @@ export class Caller {
   #producer: Producer | null = null
   #registry: { readonly client: RegistryClient; readonly untilMs: number } | null = null
 
-  constructor(
-    credentials: Credentials | null,
-    kafka: Kafka,
-    cpu: CpuQuota = new CpuQuota(kafka.engine.world.clock, Infinity),
-  ) {
-    this.cpu = cpu
-    this.responseBudget = responseBudgets.get(cpu) ?? new ResponseBudget(RESPONSE_BUDGET_BYTES)
-    responseBudgets.set(cpu, this.responseBudget)
+  constructor(credentials: Credentials | null, kafka: Kafka, cpu?: CpuQuota) {
+    const { clock, logger, random } = kafka.engine.world
+    this.clock = clock
+    this.logger = logger
+    this.random = random
+    this.cpu = cpu ?? new CpuQuota(clock, Infinity)
+    this.responseBudget = responseBudgets.get(this.cpu) ?? new ResponseBudget(RESPONSE_BUDGET_BYTES)
+    responseBudgets.set(this.cpu, this.responseBudget)
     this.credentials = credentials
     this.principal = credentials === null ? '' : principalOf(credentials)
     const loginName = credentials === null ? '' : loginNameOf(credentials)
@@ -52,9 +56,9 @@ export class Caller {
 
   /** null if no registry is configured. A client caches the rules of subjects, so it is replaced every minute. */
   get registry(): RegistryClient | null {
-    const { options, world } = this.kafka.engine
+    const { options } = this.kafka.engine
     if (options.registry === undefined) return null
-    const nowMs = world.clock.monotonic()
+    const nowMs = this.clock.monotonic()
     if (this.#registry === null || nowMs > this.#registry.untilMs) {
       this.#registry = { client: new RegistryClient(options.registry), untilMs: nowMs + REGISTRY_TTL_MS }
     }
@@ -74,7 +78,7 @@ export class Caller {
 
   release(): void {
     this.references--
-    this.lastUsedAtMs = this.kafka.engine.world.clock.monotonic()
+    this.lastUsedAtMs = this.clock.monotonic()
   }
 
   [Symbol.dispose](): void {

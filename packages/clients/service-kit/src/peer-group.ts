@@ -1,13 +1,13 @@
 import type { Timer } from '@ottla/base'
 import {
   ClassicRebalancer,
-  type Engine,
   groupCoordinator,
   type MembershipOptions,
   type RebalanceHandler,
 } from '@ottla/client/internal'
 import { LeaveGroupRequestType } from '@ottla/protocol'
 import type { PeerAuthenticator } from './peer-authenticator.ts'
+import type { ServiceContext } from './service-context.ts'
 
 const RETRY_BACKOFF_MS = 1000
 
@@ -22,7 +22,7 @@ type JoinResult = Parameters<RebalanceHandler['assign']>[0]
  */
 export class PeerGroup implements RebalanceHandler {
   readonly protocolType: string
-  readonly #engine: Engine
+  readonly #context: ServiceContext
   readonly #options: MembershipOptions
   readonly #handler: RebalanceHandler
   readonly #peers: PeerAuthenticator | null
@@ -35,13 +35,18 @@ export class PeerGroup implements RebalanceHandler {
   problem: string | null
 
   /** Without `peers`, every member of the group is a peer. */
-  constructor(engine: Engine, options: MembershipOptions, handler: RebalanceHandler, peers: PeerAuthenticator | null) {
+  constructor(
+    context: ServiceContext,
+    options: MembershipOptions,
+    handler: RebalanceHandler,
+    peers: PeerAuthenticator | null,
+  ) {
     this.protocolType = handler.protocolType
-    this.#engine = engine
+    this.#context = context
     this.#options = options
     this.#handler = handler
     this.#peers = peers
-    this.#rebalancer = new ClassicRebalancer(engine, options, this)
+    this.#rebalancer = new ClassicRebalancer(context.kafka.engine, options, this)
     this.problem = `it has not joined the group ${options.groupId} yet`
   }
 
@@ -118,8 +123,8 @@ export class PeerGroup implements RebalanceHandler {
     if (this.#hasLeft) return
     this.problem = `it cannot join the group ${this.#options.groupId}: ${error.message}`
     this.#handler.failed(error)
-    this.#retry = this.#engine.world.clock.schedule(RETRY_BACKOFF_MS, () => {
-      this.#rebalancer = new ClassicRebalancer(this.#engine, this.#options, this)
+    this.#retry = this.#context.clock.schedule(RETRY_BACKOFF_MS, () => {
+      this.#rebalancer = new ClassicRebalancer(this.#context.kafka.engine, this.#options, this)
       this.#rebalancer.start()
     })
   }
@@ -131,11 +136,11 @@ export class PeerGroup implements RebalanceHandler {
     const body = (version: number) =>
       LeaveGroupRequestType.create(version < 3 ? { groupId, memberId } : { groupId, members })
     // After an error, the next rebalance tries again.
-    await this.#engine.attempt(LeaveGroupRequestType, body, groupCoordinator(groupId)).catch(() => {})
+    await this.#context.kafka.engine.attempt(LeaveGroupRequestType, body, groupCoordinator(groupId)).catch(() => {})
   }
 
   #warn(message: string, memberId: string): void {
-    this.#engine.world.logger.log('warn', message, { group: this.#options.groupId, member: memberId.slice(0, 200) })
+    this.#context.logger.log('warn', message, { group: this.#options.groupId, member: memberId.slice(0, 200) })
   }
 }
 

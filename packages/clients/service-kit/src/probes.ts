@@ -1,3 +1,4 @@
+import type { Clock } from '@ottla/base'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { anyBroker, type CallOptions } from '@ottla/client/internal'
 import { MetadataRequestType } from '@ottla/protocol'
@@ -27,10 +28,12 @@ export async function ping({ engine }: Kafka, options: CallOptions<unknown> = {}
 /** Tests on demand whether a service reaches its cluster. */
 export class ReadinessProbe {
   readonly #kafka: Kafka
+  readonly #clock: Clock
   #result: Promise<string | null> | null = null
   #expiresAtMs = 0
 
-  constructor(kafka: Kafka) {
+  constructor(kafka: Kafka, clock: Clock) {
+    this.#clock = clock
     this.#kafka = kafka
   }
 
@@ -39,7 +42,7 @@ export class ReadinessProbe {
    * a service that acts as its callers keeps working without credentials of its own.
    */
   readonly notReady = (): Promise<string | null> => {
-    const { clock } = this.#kafka.engine.world
+    const clock = this.#clock
     if (this.#result !== null && clock.monotonic() < this.#expiresAtMs) return this.#result
     this.#expiresAtMs = Infinity
     this.#result = ping(this.#kafka, PROBE)

@@ -1,6 +1,6 @@
 /** Reads a cluster as a client: its topics with their configs, and their batches. */
 
-import { sleep, type Uuid, ZERO_UUID } from '@ottla/base'
+import { type Clock, sleep, type Uuid, ZERO_UUID } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { type ConfigEntry, type Kafka, partial, type TopicPartition } from '@ottla/client'
 import { anyBroker, fetchBatches } from '@ottla/client/internal'
@@ -100,6 +100,7 @@ export async function listOffsets(
  */
 export async function fetchFrom(
   kafka: Kafka,
+  clock: Clock,
   at: TopicPartition,
   range: {
     readonly offset: number
@@ -122,7 +123,7 @@ export async function fetchFrom(
     if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return batches
     highWatermark = end
     // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.
-    await sleep(kafka.engine.world.clock, EMPTY_FETCH_BACKOFF_MS)
+    await sleep(clock, EMPTY_FETCH_BACKOFF_MS)
   }
   const message = `partition ${partitionName(at)} ends at ${range.end}, but returns no records from offset ${offset} on`
   throw highWatermark < range.end ? new LogTruncatedError(message) : new BackupError(message)

@@ -1,4 +1,5 @@
 /** A broker and a worker with its REST API, for one test. */
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,6 +8,7 @@ import { join } from 'node:path'
 import { type Logger, LogLevels } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { toRequestListener } from '@ottla/http'
+import { serviceContext } from '@ottla/service-kit'
 import { type Faults, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
 import type { Props } from './config/read.ts'
@@ -46,7 +48,12 @@ export async function startConnect(settings: Props = {}, others: readonly Connec
   const kafka = new Kafka({ brokers: broker.brokers, logger })
   const dir = await mkdtemp(join(tmpdir(), 'connect-'))
   const start = (): Promise<Worker> =>
-    Worker.start({ kafka, props: { ...SETTINGS, ...settings }, plugins: new Plugins(others), address: 'here:8083' })
+    Worker.start({
+      ...serviceContext(kafka),
+      props: { ...SETTINGS, ...settings },
+      plugins: new Plugins(others),
+      address: 'here:8083',
+    })
   let worker = await start()
   const server = createServer((request, response) => toRequestListener(connectApp(worker))(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -1,4 +1,5 @@
 /** Runs the connectors of docs/connectors.md in a worker. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Kafka } from '@ottla/client'
+import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Connector } from './connector.ts'
@@ -33,7 +35,7 @@ it('the example connectors in the docs print numbers from a web server', async (
   const broker = await startKafka()
   const kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
   const plugins = new Plugins(await connectorsOfPage())
-  const worker = await Worker.start({ kafka, props: {}, plugins, address: 'here:8083' })
+  const worker = await Worker.start({ ...serviceContext(kafka), props: {}, plugins, address: 'here:8083' })
   onTestFinished(async () => {
     await worker.close()
     await kafka.close()

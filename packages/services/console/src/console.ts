@@ -93,7 +93,7 @@ export class Console {
     const { connect, clock, logger, registry, worker, own } = options
     this.#options = options
     const kafka = connect('ottla-console')
-    this.notReady = new ReadinessProbe(kafka).notReady
+    this.notReady = new ReadinessProbe(kafka, clock).notReady
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
     const leaders = new Leaders(kafka, watcher.probe)

@@ -146,7 +146,7 @@ export class Subscriptions {
   }
 
   async #decode<K, V>(topic: Topic<K, V>, json: string, cursor: string): Promise<TopicEvent<K, V> | null> {
-    const { options, world } = this.#caller.kafka.engine
+    const { options } = this.#caller.kafka.engine
     const { records, error } = await deserialize(topic as Topic<unknown, unknown>, [recordOf(json)], options.registry)
     if (error === null) return { ...(records[0] as ConsumerRecord<K, V>), cursor }
     const { retriable, status } = (error.cause ?? {}) as { retriable?: boolean; status?: number }
@@ -154,7 +154,7 @@ export class Subscriptions {
     if (error.code !== 'INVALID_RECORD' || status === 401 || status === 403) {
       throw new SubscriptionError(error.message, { code: 'REFUSED' })
     }
-    world.logger.log('warn', 'a subscription skips a record', { error: error.message })
+    this.#caller.logger.log('warn', 'a subscription skips a record', { error: error.message })
     return null
   }
 }

@@ -3,9 +3,8 @@
  * can share a group if the cluster has no authentication.
  */
 
-import type { Kafka } from '@ottla/client'
 import type { RebalanceHandler } from '@ottla/client/internal'
-import { type PeerAuthenticator, PeerGroup } from '@ottla/service-kit'
+import { type PeerAuthenticator, PeerGroup, type ServiceContext } from '@ottla/service-kit'
 import * as v from 'valibot'
 import { RegistryError } from './errors.ts'
 
@@ -53,7 +52,7 @@ type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
 
 export class Election implements RebalanceHandler {
   readonly protocolType: string = 'sr'
-  readonly #kafka: Kafka
+  readonly #context: ServiceContext
   readonly #self: MemberData
   readonly #group: PeerGroup
   /** null during an election. */
@@ -64,14 +63,14 @@ export class Election implements RebalanceHandler {
   #isClosed = false
 
   constructor(
-    kafka: Kafka,
+    context: ServiceContext,
     groupId: string,
     self: Identity & { readonly scheme: string },
     proofs: PeerAuthenticator | null,
   ) {
-    this.#kafka = kafka
+    this.#context = context
     this.#self = { version: 1, host: self.host, port: self.port, master_eligibility: true, scheme: self.scheme }
-    this.#group = new PeerGroup(kafka.engine, { ...MEMBER_CONFIG, groupId }, this, proofs)
+    this.#group = new PeerGroup(context, { ...MEMBER_CONFIG, groupId }, this, proofs)
   }
 
   get memberId(): string {
@@ -84,7 +83,7 @@ export class Election implements RebalanceHandler {
 
   /** Runs `runLocally` on the primary, and `forward` elsewhere. Rejects if no primary is elected in time. */
   async change<T>(runLocally: () => Promise<T>, forward: (primary: Primary) => Promise<T>): Promise<T> {
-    const { clock } = this.#kafka.engine.world
+    const { clock } = this.#context
     const endMs = clock.monotonic() + ELECTION_TIMEOUT_MS
     while (this.#primary === null) {
       const leftMs = endMs - clock.monotonic()
@@ -144,7 +143,7 @@ export class Election implements RebalanceHandler {
 
   /** The registry still serves reads. */
   failed(error: Error): void {
-    this.#kafka.engine.world.logger.log('warn', 'the registry cannot join its group', { error: error.message })
+    this.#context.logger.log('warn', 'the registry cannot join its group', { error: error.message })
   }
 
   #setPrimary(chosen: Primary | null): void {

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { Kafka, topic } from '@ottla/client'
 import { toRequestListener } from '@ottla/http'
 import { avro } from '@ottla/schema/serdes'
+import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 import { SchemaRegistry } from './schema-registry.ts'
@@ -16,7 +17,9 @@ it('every broker refuses records that break the rule of a schema, and accepts ne
   const http = createServer((request, response) => toRequestListener(registry!.app)(request, response))
   await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve))
   const address = { host: '127.0.0.1', port: (http.address() as AddressInfo).port }
-  registry = await SchemaRegistry.open(new Kafka({ brokers: server.brokers, logger: 'error' }), { address })
+  registry = await SchemaRegistry.open(serviceContext(new Kafka({ brokers: server.brokers, logger: 'error' })), {
+    address,
+  })
   const url = `http://127.0.0.1:${address.port}`
   const field = (name: string): object => ({ name, type: 'string', default: '' })
   const order = (...names: string[]): object => ({ type: 'record', name: 'Order', fields: names.map(field) })

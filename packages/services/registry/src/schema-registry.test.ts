@@ -2,6 +2,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Kafka } from '@ottla/client'
 import { toRequestListener } from '@ottla/http'
+import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { SchemaRegistry } from './schema-registry.ts'
@@ -23,7 +24,11 @@ async function serve(topic: string): Promise<Call> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   const kafka = new Kafka({ brokers: [...brokers], logger: 'error' })
-  registry = await SchemaRegistry.open(kafka, { topic, groupId: topic, address: { host: '127.0.0.1', port } })
+  registry = await SchemaRegistry.open(serviceContext(kafka), {
+    topic,
+    groupId: topic,
+    address: { host: '127.0.0.1', port },
+  })
   onTestFinished(async () => {
     await registry.close()
     server.close()

@@ -1,6 +1,7 @@
 import { CpuQuotas } from '@ottla/base'
 import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC, REGISTRY_GROUP, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
+import type { ServiceContext } from '@ottla/service-kit'
 import { Election, type Identity } from './election.ts'
 import { type RegistryApp, registryApp } from './http/app.ts'
 import type { Peers } from './http/forward.ts'
@@ -34,31 +35,37 @@ export class SchemaRegistry {
   readonly #kafka: Kafka
   readonly #election: Election
 
-  private constructor(kafka: Kafka, registry: Registry, peers: Peers, topic: string) {
+  private constructor(context: ServiceContext, registry: Registry, peers: Peers, topic: string) {
+    const { kafka, clock } = context
     // Registries with different topics have different primaries, so they must not share their keys.
     const suffix = topic === SCHEMAS_TOPIC ? '' : `_${topic}`
-    const dataKeys = new DataKeys(kafka, `${DATA_KEY_TOPIC}${suffix}`)
+    const dataKeys = new DataKeys(context, `${DATA_KEY_TOPIC}${suffix}`)
     const keyRoutes = [
       ...dataKeyRoutes(dataKeys),
       ...personKeyRoutes(new PersonKeys(kafka, `${PERSON_KEY_TOPIC}${suffix}`, dataKeys)),
     ]
     const clusterId = async (): Promise<string | null> => (await kafka.admin().cluster.describe()).clusterId
-    this.app = registryApp(registry, peers, clusterId, keyRoutes, new CpuQuotas(kafka.engine.world.clock))
+    this.app = registryApp(registry, peers, clusterId, keyRoutes, new CpuQuotas(clock))
     this.#kafka = kafka
     this.#election = peers.election
   }
 
   /** Resolves when all schemas are read. `close` also closes the client. */
   static async open(
-    kafka: Kafka,
+    context: ServiceContext,
     { address, tls, checksPeers = false, topic = SCHEMAS_TOPIC, groupId = REGISTRY_GROUP }: SchemaRegistryOptions,
   ): Promise<SchemaRegistry> {
     const state = new State()
-    const log = await SchemaLog.open(kafka, topic, state)
+    const log = await SchemaLog.open(context.kafka, topic, state)
     const { members = null, tickets = null } = checksPeers ? log.authenticators : {}
-    const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' }, members)
+    const election = new Election(
+      context,
+      groupId,
+      { ...address, scheme: tls === undefined ? 'http' : 'https' },
+      members,
+    )
     election.start()
-    return new SchemaRegistry(kafka, new Registry(state, log, topic), { election, tickets, tls }, topic)
+    return new SchemaRegistry(context, new Registry(state, log, topic), { election, tickets, tls }, topic)
   }
 
   async close(): Promise<void> {

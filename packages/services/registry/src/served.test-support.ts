@@ -2,6 +2,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Kafka } from '@ottla/client'
 import { toRequestListener } from '@ottla/http'
+import { serviceContext } from '@ottla/service-kit'
 import { SchemaRegistry } from './schema-registry.ts'
 
 export interface Served {
@@ -22,7 +23,7 @@ export async function serveRegistry(brokers: readonly string[], topic = '_schema
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
-  const registry = await SchemaRegistry.open(new Kafka({ brokers, logger: 'error' }), {
+  const registry = await SchemaRegistry.open(serviceContext(new Kafka({ brokers, logger: 'error' })), {
     address,
     topic,
     groupId: topic,

@@ -75,13 +75,16 @@ export class SqlServer {
     this.#cpuQuotas = new CpuQuotas(options.clock)
     this.clusterId = clusterId
     this.limits = { ...DEFAULT_LIMITS, ...options.limits }
-    const log = new CommandLog(kafka)
     const own = new Caller(null, kafka)
+    const log = new CommandLog(own)
     const environment = () => ({ kafka, registry: own.registry! })
     this.log = log
     this.peers = new Peers(ownUrl, log, clock)
     this.runners = new Runners({
       environment,
+      clock: own.clock,
+      logger: own.logger,
+      random: own.random,
       log,
       peers: this.peers,
       sessionTimeoutMs,
@@ -89,7 +92,7 @@ export class SqlServer {
       directory,
       memory: new StateBudget('memory', this.limits.stateBytes),
       disk: new StateBudget('disk', this.limits.stateDiskBytes),
-      authorizer: new QueryAuthorizer(kafka, log, options.clients.passwordMechanism),
+      authorizer: new QueryAuthorizer(own, log, options.clients.passwordMechanism),
       cpuOf: (principal) => this.cpuOf(principal),
     })
     this.selects = new TransientQueries(this.limits)

@@ -138,7 +138,7 @@ export function backup(command: Command): void {
 async function create(url: string, options: TransferOptions & { exclude?: string; note: boolean }): Promise<void> {
   const { run, atMs, topics, bytes, problems } = await withStore(url, true, (store, observer) =>
     withKafka(options, (kafka) =>
-      createBackup(kafka, store, { ...options, bytesPerSecond: options.throttle, ...observer }),
+      createBackup(kafka, store, kafka.engine.world, { ...options, bytesPerSecond: options.throttle, ...observer }),
     ),
   )
   note(`Run ${run} contains ${pluralize(topics, 'topic')} as of ${iso(atMs)}. It added ${formatCompact(bytes)} bytes.`)
@@ -159,7 +159,9 @@ async function restore(url: string, options: RestoreOptions): Promise<void> {
   const result = await withStore(url, false, (store, observer) => {
     const common = { ...options, atMs, bytesPerSecond: options.throttle, ...observer }
     return withKafka(options, (kafka) =>
-      topic === undefined ? restoreBackup(kafka, store, common) : restoreTopic(kafka, store, { ...common, topic }),
+      topic === undefined
+        ? restoreBackup(kafka, store, kafka.engine.world, common)
+        : restoreTopic(kafka, store, kafka.engine.world, { ...common, topic }),
     )
   })
   if (result.stoppedSinks.length > 0) {

@@ -178,7 +178,7 @@ async function backupSteps(
     const place = await withStore(url, false, (store) => Promise.resolve(store.url))
     const run = (): Promise<unknown> =>
       withStore(url, true, async (store, { onWarning }) => {
-        const erased = await erasePersonFromBackup(kafka, store, owner)
+        const erased = await erasePersonFromBackup(kafka, store, kafka.engine.world, owner)
         if (erased === 0) {
           onWarning?.(`${place} has no key of this person. If you expected one, check the id and the URL`)
         }

@@ -72,7 +72,7 @@ export async function impersonationOptions(settings: CallerSettings, clientId: s
     authenticator,
     clock,
     audit: authenticator.isEnabled ? audit.sink(authenticator) : null,
-    notReady: new ReadinessProbe(probeClient).notReady,
+    notReady: new ReadinessProbe(probeClient, clock).notReady,
     close: async () => {
       await Promise.all([clients.close(), probeClient.close()])
       audit.flush()

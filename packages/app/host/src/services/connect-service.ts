@@ -51,12 +51,13 @@ export async function openConnect(
   const { connect, connectors, runsConnectors = true, props, login = null } = options
   const { Plugins, Worker } = await import('@ottla/connect')
   const { connectApp } = await import('@ottla/connect/http')
-  const { ReadinessProbe } = await import('@ottla/service-kit')
+  const { ReadinessProbe, serviceContext } = await import('@ottla/service-kit')
   const plugins = new Plugins((await Promise.all(connectors.map(loadConnectors))).flat())
   const kafka = await connect()
+  const context = serviceContext(kafka)
   try {
     const worker = await Worker.start({
-      kafka,
+      ...context,
       props,
       plugins,
       runsConnectors,
@@ -73,7 +74,7 @@ export async function openConnect(
       await kafka.close()
     }
     const app = connectApp(worker)
-    const probe = new ReadinessProbe(kafka)
+    const probe = new ReadinessProbe(kafka, context.clock)
     return { app: login?.protectConnect(app) ?? app, notReady: () => worker.notReady() ?? probe.notReady(), close }
   } catch (error) {
     await kafka.close()

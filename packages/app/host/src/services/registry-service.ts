@@ -45,11 +45,12 @@ export async function openRegistry(
 ): Promise<Service> {
   const { tls, connect, topic, groupId, login = null } = options
   const { SchemaRegistry: Opened, TICKET } = await import('@ottla/registry')
-  const { ReadinessProbe } = await import('@ottla/service-kit')
+  const { ReadinessProbe, serviceContext } = await import('@ottla/service-kit')
   const ca = tls?.ca === undefined ? undefined : withDefaultAuthorities(tls.ca).join('\n')
   const kafka = await connect()
+  const context = serviceContext(kafka)
   try {
-    const registry = await Opened.open(kafka, {
+    const registry = await Opened.open(context, {
       address: { ...address, host: options.advertisedHost ?? defaultAdvertisedHost(address.host) },
       ...(tls === undefined ? {} : { tls: { ca } }),
       checksPeers: login !== null,
@@ -61,7 +62,7 @@ export async function openRegistry(
       await registry.close()
     }
     const app = login?.protectRegistry(registry.app, TICKET) ?? registry.app
-    return { app, notReady: new ReadinessProbe(kafka).notReady, close }
+    return { app, notReady: new ReadinessProbe(kafka, context.clock).notReady, close }
   } catch (error) {
     await kafka.close()
     throw error

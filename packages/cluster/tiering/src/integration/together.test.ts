@@ -70,9 +70,9 @@ it('a backup fails at a missing object, and says where to look', async () => {
   await t.write(2)
   await t.allRemote()
   t.bucket.objects.delete(t.keys()[1]!)
-  await expect(t.run(createBackup(t.kafka, new SimBucket().connect(t.cluster.clock)))).rejects.toThrow(
-    'partition history-0 has damaged or missing records at offset 3. The log of its leader',
-  )
+  await expect(
+    t.run(createBackup(t.kafka, new SimBucket().connect(t.cluster.clock), t.kafka.engine.world)),
+  ).rejects.toThrow('partition history-0 has damaged or missing records at offset 3. The log of its leader')
 })
 
 it('a share group gets remote records', async () => {

@@ -1,4 +1,4 @@
-import { forEachConcurrently, type ObjectStore } from '@ottla/base'
+import { type Cryptography, forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { GROUP_TOPIC, isKeyTopic } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
@@ -15,6 +15,7 @@ import { Report } from '../report.ts'
 import { isClusterRestore } from '../restore/marks.ts'
 import { readSettings } from '../settings.ts'
 import { CONCURRENCY, type TransferOptions } from '../work.ts'
+import type { BackupWorld } from '../world.ts'
 import { isUnavailable } from './availability.ts'
 import { RecordsBackup } from './records.ts'
 
@@ -36,8 +37,13 @@ export interface CreateOptions extends TransferOptions {
  * ObjectStoreError or a KafkaError. A run that fails leaves the earlier runs as they are. A run that could not read
  * everything is still committed, and names what it lacks in `problems`.
  */
-export async function createBackup(kafka: Kafka, store: ObjectStore, options: CreateOptions = {}): Promise<RunSummary> {
-  const { clock, random } = kafka.engine.world
+export async function createBackup(
+  kafka: Kafka,
+  store: ObjectStore,
+  world: BackupWorld,
+  options: CreateOptions = {},
+): Promise<RunSummary> {
+  const { clock, random } = world
   const archive = new Archive(store, clock, options.bytesPerSecond)
   const excluded = new Pattern(options.exclude ?? '')
   const { clusterId } = await kafka.admin().cluster.describe()
@@ -57,7 +63,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
   const attempt = random.bytes(8).toString('hex')
   const prefix = `records/${zeroPad(number)}-${attempt}/`
   const records = await new RecordsBackup(
-    { kafka, archive, prefix, chunkBytes: options.chunkBytes ?? 8 << 20, warn },
+    { kafka, clock, archive, prefix, chunkBytes: options.chunkBytes ?? 8 << 20, warn },
     previous,
     (name, isInternal) =>
       name === GROUP_TOPIC
@@ -69,7 +75,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     warn('the backup has no topic. The cluster has none, or this user may not see them')
   }
   // Keys are copied after the records, so that every copied record can be decrypted.
-  const keys = await copyKeys(kafka, archive, previous ?? { clusterId, keys: 0 }, report)
+  const keys = await copyKeys(kafka, world.cryptography, archive, previous ?? { clusterId, keys: 0 }, report)
   const run: Run = {
     number,
     attempt,
@@ -105,11 +111,11 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
 /** Resolves to the run's generation of the keyring, and the key topics that were read. */
 async function copyKeys(
   kafka: Kafka,
+  cryptography: Cryptography,
   archive: Archive,
   previous: ExpectedKeyring,
   report: Report,
 ): Promise<Pick<Keyring, 'generation' | 'topics'>> {
-  const { cryptography } = kafka.engine.world
   try {
     const { keyring, warnings } = await backUpKeys(archive, previous, () => readClusterKeys(kafka), cryptography)
     for (const warning of warnings) report.warn(warning)

@@ -15,7 +15,12 @@ async function setUp() {
   const warn = vi.fn()
   const archive = new Archive(new SimBucket().connect(clock), clock)
   const begin = (start = 0, chunkBytes = 1000) =>
-    new PartitionBackup({ kafka, archive, prefix: '', chunkBytes, warn }, AT, start, false)
+    new PartitionBackup(
+      { kafka, clock: kafka.engine.world.clock, archive, prefix: '', chunkBytes, warn },
+      AT,
+      start,
+      false,
+    )
   const first = begin()
   await first.copyTo(2, () => {})
   const deleteBelow = (offset: number) => kafka.admin().topics.deleteRecords({ ...AT, offset })

@@ -1,5 +1,5 @@
 /** Copies the new batches of one partition into chunks. */
-import { crc32c } from '@ottla/base'
+import { type Clock, crc32c } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
 import { findTruncation } from '@ottla/client/internal'
@@ -20,6 +20,7 @@ import { partitionName, sum } from '../work.ts'
 
 export interface Attempt {
   readonly kafka: Kafka
+  readonly clock: Clock
   readonly archive: Archive
   /** The key prefix of this attempt's chunks. */
   readonly prefix: string
@@ -173,7 +174,7 @@ export class PartitionBackup {
   async #fetch(offset: number, end: number, maxBytes?: number): Promise<readonly Buffer[] | null> {
     try {
       const range = { offset, end, mayHaveHoles: this.#mayHaveHoles, maxBytes }
-      return await fetchFrom(this.#attempt.kafka, this.topicPartition, range)
+      return await fetchFrom(this.#attempt.kafka, this.#attempt.clock, this.topicPartition, range)
     } catch (error) {
       if (hasCode(error, 'OFFSET_OUT_OF_RANGE')) return null
       throw error

@@ -14,7 +14,14 @@ function backUp(
 ): ReturnType<RecordsBackup['run']> {
   const { clock } = kafka.engine.world
   const archive = new Archive(new SimBucket().connect(clock), clock)
-  const attempt = { kafka, archive, prefix: 'records/', chunkBytes: 1 << 20, warn: () => {} }
+  const attempt = {
+    kafka,
+    clock: kafka.engine.world.clock,
+    archive,
+    prefix: 'records/',
+    chunkBytes: 1 << 20,
+    warn: () => {},
+  }
   return new RecordsBackup(attempt, previous, () => true, {}).run(async () => {
     await beforeCut()
     return []

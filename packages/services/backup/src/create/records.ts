@@ -6,7 +6,7 @@
 import { forEachConcurrently, sleep } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { partial, type TopicPartition } from '@ottla/client'
-import { type Run, type SavedGroup, type SavedPartition, type SavedTopic } from '../format.ts'
+import type { Run, SavedGroup, SavedPartition, SavedTopic } from '../format.ts'
 import { isRecreated } from '../history.ts'
 import { deletedTopicIds, isCompacted, LogTruncatedError, type SourceTopic, sourceTopics } from '../source.ts'
 import { CONCURRENCY, type Observer, partitionName, startStep, sum } from '../work.ts'
@@ -55,8 +55,7 @@ export class RecordsBackup {
 
   /** `readGroups` is called directly before the cut. */
   async run(readGroups: () => Promise<SavedGroup[]>): Promise<Pick<Run, 'atMs' | 'topics' | 'groups'>> {
-    const { kafka, warn } = this.#attempt
-    const { clock } = kafka.engine.world
+    const { kafka, clock, warn } = this.#attempt
     await this.#copy('records', await this.#prepareTopics(), MIN_BULK_COPY_OFFSETS)
     await this.#copy('newer records', await this.#prepareTopics(), MIN_BULK_COPY_OFFSETS)
     for (let tries = 1; ; tries++) {

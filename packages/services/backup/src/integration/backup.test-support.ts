@@ -90,16 +90,26 @@ export class Site {
     kafka.engine.close()
   }
 
-  backUp(options: Parameters<typeof createBackup>[2] = {}): ReturnType<typeof createBackup> {
-    return this.run(createBackup(this.kafka, this.store, { onWarning: (text) => this.warnings.push(text), ...options }))
+  backUp(options: Parameters<typeof createBackup>[3] = {}): ReturnType<typeof createBackup> {
+    return this.run(
+      createBackup(this.kafka, this.store, this.kafka.engine.world, {
+        onWarning: (text) => this.warnings.push(text),
+        ...options,
+      }),
+    )
   }
 
-  restore(kafka: Kafka, options: Parameters<typeof restoreBackup>[2] = {}): ReturnType<typeof restoreBackup> {
-    return this.run(restoreBackup(kafka, this.store, { onWarning: (text) => this.warnings.push(text), ...options }))
+  restore(kafka: Kafka, options: Parameters<typeof restoreBackup>[3] = {}): ReturnType<typeof restoreBackup> {
+    return this.run(
+      restoreBackup(kafka, this.store, kafka.engine.world, {
+        onWarning: (text) => this.warnings.push(text),
+        ...options,
+      }),
+    )
   }
 
   /** Restores into a new cluster. */
-  async restored(options: Parameters<typeof restoreBackup>[2] = {}): Promise<Kafka> {
+  async restored(options: Parameters<typeof restoreBackup>[3] = {}): Promise<Kafka> {
     const { kafka } = await this.newCluster()
     await this.restore(kafka, options)
     return kafka

@@ -114,7 +114,7 @@ it.for([1, 2, 3])('tolerates a slow, failing store and crashing brokers (seed %i
   site.bucket.misbehave(new SimRandom(seed), 0.15, 300)
   await site.backUp(SMALL)
   const { cluster, kafka, ids } = await site.newCluster(3)
-  const restoring = restoreBackup(kafka, site.store).catch(() => {})
+  const restoring = restoreBackup(kafka, site.store, kafka.engine.world).catch(() => {})
   let end = 0
   while (end < seed) {
     await site.pass(20)
@@ -131,9 +131,13 @@ it.for([1, 2, 3])('tolerates a slow, failing store and crashing brokers (seed %i
 it.for([0, 40, 400])('only one of two concurrent backups commits (%i ms apart)', async (ms) => {
   const site = await filled()
   site.bucket.misbehave(new SimRandom(ms), 0, 60)
-  const first = createBackup(site.source.cluster.client(), site.store, SMALL).catch((error: Error) => error.message)
+  const first = createBackup(site.source.cluster.client(), site.store, site.kafka.engine.world, SMALL).catch(
+    (error: Error) => error.message,
+  )
   await site.pass(ms)
-  const second = createBackup(site.kafka, site.store, SMALL).catch((error: Error) => error.message)
+  const second = createBackup(site.kafka, site.store, site.kafka.engine.world, SMALL).catch(
+    (error: Error) => error.message,
+  )
   const results = await site.run(Promise.all([first, second]))
   expect(results.filter((result) => typeof result === 'string')).toEqual([
     expect.stringContaining('another process committed run 2'),
@@ -245,7 +249,7 @@ it.for(['deleted', 'recreated'])('a topic that is %s before any request does not
       }
       return await attempt(...request)
     })
-    const run = await site.run(createBackup(kafka, site.store, { note: false }))
+    const run = await site.run(createBackup(kafka, site.store, kafka.engine.world, { note: false }))
     kafka.engine.close()
     expect(run.problems).toEqual([])
     const target = await site.newCluster()

@@ -11,7 +11,7 @@ const BEN = `${tombstone('ben')}secret-b`
 const holds = (site: Site, text: string): boolean =>
   [...site.bucket.objects.values()].some((bytes) => bytes.includes(text))
 const eraseAnna = (site: Site, kafka: Kafka = site.kafka): Promise<number> =>
-  erasePersonFromBackup(kafka, site.store, { topic: KEYS, person: 'anna' })
+  erasePersonFromBackup(kafka, site.store, kafka.engine.world, { topic: KEYS, person: 'anna' })
 
 async function withKeys(properties = {}): Promise<Site> {
   const site = await Site.start(1, properties)
@@ -58,7 +58,7 @@ it('an erased key does not come back with a slow run', async () => {
   let isHeld = false
   site.bucket.fault = (operation, key) =>
     operation === 'put' && key.startsWith('keys/') && !isHeld && (isHeld = true) ? 'late' : undefined
-  const slow = createBackup(site.kafka, site.store)
+  const slow = createBackup(site.kafka, site.store, site.kafka.engine.world)
   await site.source.cluster.until(() => isHeld)
   await site.write(KEYS, [tombstone('anna')])
   for (const _ of [1, 2]) await site.run(eraseAnna(site))
@@ -75,7 +75,7 @@ it('a restore omits a key that is erased while it copies records', async () => {
     if (key.startsWith('records/')) await eraseAnna(site)
     return await site.store.get(key)
   })
-  await site.run(restoreBackup(kafka, store))
+  await site.run(restoreBackup(kafka, store, kafka.engine.world))
   expect(await site.read(kafka, KEYS)).toEqual([`0:${BEN}`])
 })
 

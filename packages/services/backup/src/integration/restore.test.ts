@@ -281,6 +281,6 @@ describe('a later run', () => {
     const site = await Site.start()
     await site.backUp()
     const { kafka } = await site.newCluster()
-    await expect(site.run(createBackup(kafka, site.store))).rejects.toThrow('Use another prefix')
+    await expect(site.run(createBackup(kafka, site.store, kafka.engine.world))).rejects.toThrow('Use another prefix')
   })
 })

@@ -4,8 +4,8 @@ import { Site } from './backup.test-support.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }
 
-const restore = (site: Site, options: Partial<Parameters<typeof restoreTopic>[2]> = {}) =>
-  site.run(restoreTopic(site.kafka, site.store, { topic: 'orders', ...options }))
+const restore = (site: Site, options: Partial<Parameters<typeof restoreTopic>[3]> = {}) =>
+  site.run(restoreTopic(site.kafka, site.store, site.kafka.engine.world, { topic: 'orders', ...options }))
 
 it('restores a deleted topic into its live cluster, with the offsets of idle groups', async () => {
   const site = await Site.start(3)
@@ -47,8 +47,8 @@ it('does not mistake the next batch of a running producer for a duplicate of a r
   const producer = kafka.producer()
   await site.run(producer.send('orders', { value: 'b' }))
   site.bucket.objects.clear()
-  await site.run(createBackup(kafka, site.store))
-  await site.run(restoreTopic(kafka, site.store, { topic: 'orders', as: 'copy' }))
+  await site.run(createBackup(kafka, site.store, kafka.engine.world))
+  await site.run(restoreTopic(kafka, site.store, kafka.engine.world, { topic: 'orders', as: 'copy' }))
   await site.run(producer.send('copy', { value: 'c' }))
   expect(await site.read(kafka, 'copy')).toEqual(['0:a', '1:b', '2:c'])
 })
@@ -80,6 +80,8 @@ it('reports schema ids that it cannot check, and missing encryption keys', async
   await site.backUp()
   expect((await restore(site, { as: 'copy' })).problems).toEqual([expect.stringContaining('could not be checked')])
   const { kafka } = await site.newCluster()
-  const { problems } = await site.run(restoreTopic(kafka, site.store, { topic: 'orders', schemaCheck: false }))
+  const { problems } = await site.run(
+    restoreTopic(kafka, site.store, kafka.engine.world, { topic: 'orders', schemaCheck: false }),
+  )
   expect(problems).toEqual([expect.stringContaining('lacks encryption keys')])
 })

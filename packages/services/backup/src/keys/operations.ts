@@ -6,6 +6,7 @@ import { Mirrors } from '@ottla/platform'
 import { Archive } from '../archive.ts'
 import { BackupError, type Keyring, type SavedKey } from '../format.ts'
 import { isClusterRestore } from '../restore/marks.ts'
+import type { BackupWorld } from '../world.ts'
 import { fingerprintOf, keyringWarnings, liveRecords, propertiesOf, withClusterKeys, withoutKeys } from './keyring.ts'
 import { type ExpectedKeyring, openKeyring, updateKeyring } from './storage.ts'
 import type { ClusterKeys } from './topics.ts'
@@ -98,9 +99,10 @@ export async function eraseBackupKeys(
 export async function erasePersonFromBackup(
   kafka: Kafka,
   store: ObjectStore,
+  world: BackupWorld,
   { topic, person }: { readonly topic: string; readonly person: string },
 ): Promise<number> {
-  const { clock, cryptography } = kafka.engine.world
+  const { clock, cryptography } = world
   const archive = new Archive(store, clock)
   const keyring = await openKeyring(archive)
   if (!(await isSourceOrRestored(kafka, keyring.clusterId))) {

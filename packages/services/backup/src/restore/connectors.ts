@@ -2,6 +2,7 @@
  * Stops the sink connectors of a restored cluster. Their destinations are ahead of the restored offsets, and may hold
  * the only copy of the records written after the restore point.
  */
+import type { Clock } from '@ottla/base'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { committedRecords, currentRanges, type Range } from '@ottla/client/internal'
@@ -26,14 +27,19 @@ const connectorSchema = v.pipe(
 )
 
 /** Appends the records that a worker writes for a stop request (KIP-875). Resolves to the sinks that were running. */
-export async function stopSinks(kafka: Kafka, { topics, cuts }: RestorePlan, restoreId: string): Promise<string[]> {
+export async function stopSinks(
+  kafka: Kafka,
+  clock: Clock,
+  { topics, cuts }: RestorePlan,
+  restoreId: string,
+): Promise<string[]> {
   const stopped: string[] = []
   for (const topic of topics) {
     if (topic.partitions.length !== 1 || !isCompacted(topic)) continue
     const range = (await currentRanges(kafka.engine, topic.name, {}))[0]!
     // Reading only up to the cut ignores the records that an interrupted attempt has appended.
     const sinks = await runningSinks(kafka, { ...range, to: cuts.find(({ log }) => log.topic === topic.name)!.offset })
-    const nowMs = Math.floor(kafka.engine.world.clock.now())
+    const nowMs = Math.floor(clock.now())
     const batches = sinks.map((name, index) => {
       const builder = new BatchBuilder({ baseOffset: range.to + 2 * index, initialCapacity: 256 })
       builder.append(nowMs, Buffer.from(`commit-${name}`), Buffer.from('{"tasks":0}'))

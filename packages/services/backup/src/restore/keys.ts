@@ -1,4 +1,5 @@
 /** Chooses the encryption keys of a restore, and writes them to the target. */
+import type { Clock } from '@ottla/base'
 import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { BatchBuilder } from '@ottla/protocol'
@@ -94,9 +95,14 @@ export function withoutErased(planned: readonly PlannedKeyTopic[], keyring: Keyr
  * Appends the difference between the plan and the target. Offsets cannot tell how far an interrupted restore got,
  * because a run or an erasure may have changed the keyring since.
  */
-export async function restoreKeys(kafka: Kafka, planned: readonly PlannedKeyTopic[], restoreId: string): Promise<void> {
+export async function restoreKeys(
+  kafka: Kafka,
+  clock: Clock,
+  planned: readonly PlannedKeyTopic[],
+  restoreId: string,
+): Promise<void> {
   const { topics } = await readClusterKeys(kafka)
-  const nowMs = Math.floor(kafka.engine.world.clock.now())
+  const nowMs = Math.floor(clock.now())
   for (const { name: topic, partitions } of planned) {
     for (const [partition, keys] of partitions.entries()) {
       // A topic that was just created may not be listed yet.

@@ -3,6 +3,7 @@
  * is created, and blocks clients until the restore completes.
  */
 
+import type { Random } from '@ottla/base'
 import { type Kafka, partial } from '@ottla/client'
 import { Mirrors, randomProducerIdFloor } from '@ottla/platform'
 import {
@@ -42,16 +43,16 @@ export async function readRestoreMarks(kafka: Kafka): Promise<Map<string, Mirror
 export async function writeMarks(
   kafka: Kafka,
   topicStates: readonly (readonly [string, MirrorTopicState | null])[],
+  producerIdFloor?: number,
 ): Promise<void> {
   const { configs } = kafka.admin()
-  const isNewRestore = topicStates.some(([, mark]) => mark !== null && mark.writableTopicId === undefined)
   for (let at = 0; at < topicStates.length; at += MARKS_PER_REQUEST) {
     const batch = topicStates
       .slice(at, at + MARKS_PER_REQUEST)
       .map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark === null ? undefined : JSON.stringify(mark)] as const)
     const set = Object.fromEntries(batch.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])))
     const reset = batch.flatMap(([key, value]) => (value === undefined ? key : []))
-    if (at === 0 && isNewRestore) set[PRODUCER_ID_FLOOR] = String(await nextProducerIdFloor(kafka))
+    if (at === 0 && producerIdFloor !== undefined) set[PRODUCER_ID_FLOOR] = String(producerIdFloor)
     await configs.change(ALL_BROKERS, { set, reset })
     if (await awaitPropagation(kafka, ...batch.at(-1)!)) continue
     await configs.change(ALL_BROKERS, { reset: Object.keys(set) })
@@ -65,14 +66,12 @@ export async function writeMarks(
  * Brokers ignore the restored state of producers whose ids are below the floor. The backup may come from this cluster,
  * so the floor must rise above its running producers, or their next batches could be dropped as duplicates.
  */
-async function nextProducerIdFloor(kafka: Kafka): Promise<number> {
+export async function nextProducerIdFloor(kafka: Kafka, random: Random): Promise<number> {
   const [defaults] = await kafka.admin().configs.describe(ALL_BROKERS)
   const floor = parseProducerIdFloor(
     defaults!.entries.find(({ name }) => name === PRODUCER_ID_FLOOR)?.value ?? undefined,
   )
-  return floor === 0
-    ? randomProducerIdFloor(kafka.engine.world.random)
-    : Math.min(floor + PRODUCER_ID_FLOOR_STEP, MAX_PRODUCER_ID_FLOOR)
+  return floor === 0 ? randomProducerIdFloor(random) : Math.min(floor + PRODUCER_ID_FLOOR_STEP, MAX_PRODUCER_ID_FLOOR)
 }
 
 /** Resolves to false if a broker redacts the value, as Apache Kafka does. */

@@ -9,6 +9,7 @@ import { BackupError } from '../format.ts'
 import { readKeyring } from '../keys/storage.ts'
 import { Report } from '../report.ts'
 import { restoreSettings } from '../settings.ts'
+import type { BackupWorld } from '../world.ts'
 import { stopSinks } from './connectors.ts'
 import { planKeys, restoreKeys, withoutErased } from './keys.ts'
 import { isClusterRestore, makeWritable, readRestoreMarks } from './marks.ts'
@@ -36,9 +37,10 @@ export interface RestoreOptions extends CommonRestoreOptions {
 export async function restoreBackup(
   kafka: Kafka,
   store: ObjectStore,
+  world: BackupWorld,
   options: RestoreOptions = {},
 ): Promise<RestoreResult> {
-  const archive = new Archive(store, kafka.engine.world.clock, options.bytesPerSecond)
+  const archive = new Archive(store, world.clock, options.bytesPerSecond)
   const runs = await archive.runs()
   const marks = await readRestoreMarks(kafka)
   const existingMark = [...marks.values()].find(isClusterRestore)
@@ -67,14 +69,14 @@ export async function restoreBackup(
   if (acls.length > 0) await checkAuthorizer(kafka)
 
   const restored = await restoreTopics(
-    { kafka, archive, point, plan, report, options },
+    { kafka, world, archive, point, plan, report, options },
     [...plan.topics, ...keys],
     ownMarks,
   )
   // Copying the records can take hours, and a key that was erased meanwhile must not come back.
-  await restoreKeys(kafka, withoutErased(keys, await readKeyring(archive, runs.at(-1)!)), point.id)
-  const stoppedSinks = await stopSinks(kafka, plan, point.id)
-  await appendSwitchRecords(kafka, restored)
+  await restoreKeys(kafka, world.clock, withoutErased(keys, await readKeyring(archive, runs.at(-1)!)), point.id)
+  const stoppedSinks = await stopSinks(kafka, world.clock, plan, point.id)
+  await appendSwitchRecords(kafka, world.clock, restored)
   await restoreGroups(kafka, plan, report)
   // Quotas follow the records, so that they do not throttle the restore.
   if (options.settings !== false) await restoreSettings(kafka, plan.state, report, { validateOnly: false })

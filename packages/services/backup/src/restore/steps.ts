@@ -1,4 +1,5 @@
 /** The steps that the restores of a cluster and of a single topic share. Each is idempotent. */
+
 import { forEachConcurrently } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { commitOffsets, setShareOffsets } from '@ottla/client/internal'
@@ -8,9 +9,10 @@ import { BackupError } from '../format.ts'
 import type { Report } from '../report.ts'
 import { listOffsets } from '../source.ts'
 import { CONCURRENCY, partitionName, startStep, sum, type TransferOptions } from '../work.ts'
+import type { BackupWorld } from '../world.ts'
 import type { PlannedKeyTopic } from './keys.ts'
 import type { TopicLogs } from './logs.ts'
-import { writeMarks } from './marks.ts'
+import { nextProducerIdFloor, writeMarks } from './marks.ts'
 import { chunksBelow, PartitionRestore } from './partition-restore.ts'
 import { expiredTopics, type RestorePlan, type RestorePoint } from './plan.ts'
 import { adaptTopics, createTopics, formatNames, usedTopics } from './target.ts'
@@ -41,6 +43,7 @@ export interface RestoreResult {
 
 export interface RestoreContext {
   readonly kafka: Kafka
+  readonly world: BackupWorld
   readonly archive: Archive
   readonly point: RestorePoint
   readonly plan: RestorePlan
@@ -68,7 +71,7 @@ export async function restoreTopics(
   topics: readonly (TopicLogs | PlannedKeyTopic)[],
   ownMarks: ReadonlyMap<string, MirrorTopicState>,
 ): Promise<Map<string, MirrorTopicState>> {
-  const { kafka, point, plan, report, options } = context
+  const { kafka, world, point, plan, report, options } = context
   const deviations = [...report.problems, ...report.uncertainties]
   if (options.exact === true && deviations.length > 0) {
     throw new BackupError(`nothing was restored, because the result may not be exact: ${deviations.join('; ')}`)
@@ -79,13 +82,13 @@ export async function restoreTopics(
       `the interrupted restore used another incarnation of topic ${replaced.name}. Run: ottla backup cancel`,
     )
   }
-  const expired = options.retention === false ? [] : expiredTopics(plan, kafka.engine.world.clock.now())
+  const expired = options.retention === false ? [] : expiredTopics(plan, world.clock.now())
   if (expired.length > 0) {
     report.warn(
       `the brokers will delete records that are older than retention.ms in: ${formatNames(expired)}. --no-retention keeps them`,
     )
   }
-  const newTopics = await adaptTopics(kafka, topics, options.retention === false, report.warn)
+  const newTopics = await adaptTopics(kafka, world.random, topics, options.retention === false, report.warn)
   await createTopics(kafka, newTopics, true)
 
   const source = {
@@ -99,7 +102,7 @@ export async function restoreTopics(
     topics.map(({ name, id }): [string, MirrorTopicState] => [name, { ...source, sourceTopicId: id }]),
   )
   const added = [...all].filter(([name]) => !ownMarks.has(name))
-  await writeMarks(kafka, added)
+  if (added.length > 0) await writeMarks(kafka, added, await nextProducerIdFloor(kafka, world.random))
   const written = await usedTopics(kafka, (name) => ownMarks.has(name) || !all.has(name))
   if (written.length > 0) {
     await writeMarks(

@@ -1,4 +1,4 @@
-import { ledgerHandoverRecord, type SwitchRecord, schemaIdGapRecord } from '@ottla/base'
+import { type Clock, ledgerHandoverRecord, type SwitchRecord, schemaIdGapRecord } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { topicOfLedger } from '@ottla/client/dead-letter-headers'
@@ -7,13 +7,17 @@ import { BatchBuilder, type MirrorTopicState } from '@ottla/protocol'
 import { PartitionRestore } from './partition-restore.ts'
 
 /** Like a failover, a restore skips schema ids and hands over the dead letter ledgers. Repeating this is harmless. */
-export async function appendSwitchRecords(kafka: Kafka, marks: ReadonlyMap<string, MirrorTopicState>): Promise<void> {
+export async function appendSwitchRecords(
+  kafka: Kafka,
+  clock: Clock,
+  marks: ReadonlyMap<string, MirrorTopicState>,
+): Promise<void> {
   for (const [topic, { linkId }] of marks) {
     const record = await recordFor(kafka, topic, marks)
     if (record === null) continue
     const [end] = await kafka.admin().offsets.list({ topic, partition: 0 }, 'end')
     const builder = new BatchBuilder({ baseOffset: end!.offset })
-    builder.append(Math.floor(kafka.engine.world.clock.now()), Buffer.from(record.key), Buffer.from(record.value))
+    builder.append(Math.floor(clock.now()), Buffer.from(record.key), Buffer.from(record.value))
     await new PartitionRestore(kafka, end!, linkId, end!.offset).send([builder.build()])
   }
 }

@@ -31,6 +31,7 @@ it('warns about each setting that the target cannot honour', async () => {
   const adapt = (changes: object, retainsForever: boolean) =>
     adaptTopics(
       kafka,
+      kafka.engine.world.random,
       [{ name: 'orders', id: '', partitions: [0], replicas: 1, configs, ...changes }],
       retainsForever,
       warn,

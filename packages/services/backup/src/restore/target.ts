@@ -1,6 +1,6 @@
 /** Checks the target of a restore, and creates its topics. */
 
-import { forEachConcurrently } from '@ottla/base'
+import { forEachConcurrently, type Random } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
 import { topicConfigs } from '@ottla/metadata'
@@ -45,6 +45,7 @@ export async function checkIdle(kafka: Kafka): Promise<void> {
 /** Adapts replication factors and configs to what the target supports, without modifying the target. */
 export async function adaptTopics(
   kafka: Kafka,
+  random: Random,
   topics: readonly (TopicSettings & { readonly partitions: readonly unknown[] })[],
   retainsForever: boolean,
   warn: (text: string) => void,
@@ -54,7 +55,7 @@ export async function adaptTopics(
     .admin()
     .configs.describe({ type: 'broker', name: String(brokers[0]!.id) }, { keys: ['default.replication.factor'] })
   const tiered = topics.filter(({ configs }) => configs['remote.storage.enable'] === 'true').map(({ name }) => name)
-  const hasStore = tiered.length === 0 || (await canTier(kafka))
+  const hasStore = tiered.length === 0 || (await canTier(kafka, random))
   if (!hasStore) {
     warn(
       `this cluster has no tiered storage. These topics lose remote.* and local.retention.*, and keep all their records on the disks of the brokers: ${formatNames(tiered)}`,
@@ -81,8 +82,8 @@ export async function adaptTopics(
   })
 }
 
-async function canTier(kafka: Kafka): Promise<boolean> {
-  const name = `probe-${kafka.engine.world.random.bytes(8).toString('hex')}`
+async function canTier(kafka: Kafka, random: Random): Promise<boolean> {
+  const name = `probe-${random.bytes(8).toString('hex')}`
   const topic = {
     name,
     partitions: 1,

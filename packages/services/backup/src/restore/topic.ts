@@ -12,6 +12,7 @@ import { readKeyring } from '../keys/storage.ts'
 import { readClusterKeys } from '../keys/topics.ts'
 import { Report } from '../report.ts'
 import { formatTime } from '../work.ts'
+import type { BackupWorld } from '../world.ts'
 import { makeWritable, readRestoreMarks, topicRestoreId } from './marks.ts'
 import { planRestore, type RestorePlan, resolveRestorePoint } from './plan.ts'
 import { checkSchemaIds } from './schema-check.ts'
@@ -35,10 +36,11 @@ export interface TopicRestoreOptions extends CommonRestoreOptions {
 export async function restoreTopic(
   kafka: Kafka,
   store: ObjectStore,
+  world: BackupWorld,
   options: TopicRestoreOptions,
 ): Promise<RestoreResult> {
   const { topic, as: name = topic, schemasTopic = SCHEMAS_TOPIC } = options
-  const archive = new Archive(store, kafka.engine.world.clock, options.bytesPerSecond)
+  const archive = new Archive(store, world.clock, options.bytesPerSecond)
   const runs = await archive.runs()
   const mark = (await readRestoreMarks(kafka)).get(name)
   const ongoingId = mark?.writableTopicId === undefined ? mark?.linkId : undefined
@@ -62,7 +64,7 @@ export async function restoreTopic(
   await checkDataKeys(kafka, await readKeyring(archive, runs.at(-1)!), options, report)
   if (mark?.writableTopicId !== undefined) return { ...resultOf(point, 1, report), wasComplete: true }
 
-  const marks = await restoreTopics({ kafka, archive, point, plan, report, options }, plan.topics, ownMarks)
+  const marks = await restoreTopics({ kafka, world, archive, point, plan, report, options }, plan.topics, ownMarks)
   await restoreGroups(kafka, plan, report)
   await makeWritable(kafka, marks)
   return resultOf(point, 1, report)

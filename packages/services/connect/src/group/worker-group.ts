@@ -1,8 +1,7 @@
 /** Manages a worker's group membership, so that each connector and task runs on exactly one worker. */
 
-import type { Kafka } from '@ottla/client'
 import type { RebalanceHandler } from '@ottla/client/internal'
-import { type PeerAuthenticator, PeerGroup } from '@ottla/service-kit'
+import { type PeerAuthenticator, PeerGroup, type ServiceContext } from '@ottla/service-kit'
 import { assignWork } from './assignor.ts'
 import {
   decodeAssignment,
@@ -14,8 +13,7 @@ import {
   type WorkUnit,
 } from './messages.ts'
 
-export interface WorkerGroupOptions {
-  readonly kafka: Kafka
+export interface WorkerGroupOptions extends ServiceContext {
   readonly groupId: string
   /** The group evicts a worker after `sessionTimeoutMs` without a heartbeat. */
   readonly times: {
@@ -51,7 +49,7 @@ export class WorkerGroup implements RebalanceHandler {
       clientRack: '',
       lane: `connect ${options.groupId}`,
     }
-    this.#group = new PeerGroup(options.kafka.engine, { ...member, ...options.times }, this, options.peerAuthenticator)
+    this.#group = new PeerGroup(options, { ...member, ...options.times }, this, options.peerAuthenticator)
   }
 
   /** Why this worker has no assignment. null if it has one. */

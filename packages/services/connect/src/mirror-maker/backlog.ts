@@ -1,7 +1,8 @@
 /** Estimates a flow's backlog, and how long the source can retain it. Queries only the source. */
 
 import { forEachConcurrently, type Logger } from '@ottla/base'
-import { type Kafka, type LogDirectory, partial, readRanges, type TopicPartition } from '@ottla/client'
+import { type LogDirectory, partial, readRanges, type TopicPartition } from '@ottla/client'
+import { type ServiceContext, serviceContext } from '@ottla/service-kit'
 import { readConfig } from '../config/read.ts'
 import { Clusters, type Side } from '../connectors/mirror/clusters.ts'
 import { copiedTopics, offsetSyncsTopic } from '../connectors/mirror/names.ts'
@@ -60,7 +61,7 @@ async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): 
   if (!config['emit.offset-syncs.enabled']) throw new Error('the lag is unknown, because offset syncs are off')
   await using clusters = new Clusters({ config, props: flow.connectors, logger, signal })
   const { call } = clusters
-  const source = await clusters.kafka('source', 'consumer')
+  const source = serviceContext(await clusters.kafka('source', 'consumer'))
   const admin = await clusters.admin('source')
   const topics = (await admin.topics.list(call)).map(({ name }) => name).filter(copiedTopics(config))
   const side = config['offset-syncs.topic.location'] as Side
@@ -111,14 +112,14 @@ function earliest(times: readonly number[]): number | null {
 }
 
 async function partitionsOf(
-  source: Kafka,
+  { kafka: source, clock }: ServiceContext,
   topics: readonly string[],
   syncs: OffsetSyncs,
   call: Clusters['call'],
 ): Promise<Partition[]> {
   if (topics.length === 0) return []
   const { offsets } = source.admin()
-  const now = source.engine.world.clock.now()
+  const now = clock.now()
   const at = async (position: 'start' | 'end' | number) =>
     new Map((await offsets.list(topics, position, call)).map((one) => [keyOf(one), one]))
   const starts = await at('start')
@@ -171,7 +172,7 @@ async function retentionOf(
 
 /** The age of the oldest waiting record of each partition, in ms. */
 async function agesOf(
-  source: Kafka,
+  { kafka: source, clock }: ServiceContext,
   partitions: readonly Partition[],
   call: Clusters['call'],
 ): Promise<Map<string, number>> {
@@ -186,7 +187,7 @@ async function agesOf(
       source,
       [range],
       async ([first]) => {
-        ages.set(keyOf(range), source.engine.world.clock.now() - first!.timestamp)
+        ages.set(keyOf(range), clock.now() - first!.timestamp)
         return first!
       },
       { signal, maxPartitionFetchBytes: 1, fetchMaxWaitMs: 0 },

@@ -1,8 +1,10 @@
 /** Runs the worker of one flow whenever its target responds. */
+
 import { hostname } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, hidePasswords, type Logger, settledWithin, silentLogger, sleep } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
+import { type ServiceContext, serviceContext } from '@ottla/service-kit'
 import { disconnect } from '../connectors/mirror/clusters.ts'
 import { Plugins } from '../worker/plugins.ts'
 import { Worker } from '../worker/worker.ts'
@@ -39,8 +41,9 @@ export class RunningFlow {
     await using prober = new Kafka({ ...this.#target, logger: silentLogger, tracing: false })
     while (!this.#signal.aborted) {
       const kafka = new Kafka({ ...this.#target, logger: this.#logger, tracing: false })
+      const context = serviceContext(kafka)
       try {
-        await this.#run(kafka, prober)
+        await this.#run(context, prober)
       } catch (error) {
         if (this.#signal.aborted) return
         if (this.problem === null) loggedErrors.clear()
@@ -54,20 +57,20 @@ export class RunningFlow {
       } finally {
         await disconnect(kafka)
       }
-      await sleep(kafka.engine.world.clock, backoffMs(this.#retries++, ...BACKOFF_RANGE_MS), this.#signal)
+      await sleep(context.clock, backoffMs(this.#retries++, ...BACKOFF_RANGE_MS), this.#signal)
     }
   }
 
-  async #run(kafka: Kafka, prober: Kafka): Promise<void> {
+  async #run(context: ServiceContext, prober: Kafka): Promise<void> {
     const { flow } = this
     const signal = this.#signal
-    const { clock } = kafka.engine.world
+    const { kafka, clock } = context
     const probe = (): Promise<unknown> => prober.admin().cluster.describe({ totalTimeoutMs: PROBE_TIMEOUT_MS, signal })
     await probe()
     const giveUp = (): void => kafka.engine.close()
     signal.addEventListener('abort', giveUp)
     const worker = await Worker.start({
-      kafka,
+      ...context,
       props: flow.worker,
       plugins: new Plugins(),
       address: `${hostname()}:${process.pid % 65_536}`,

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
+import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Props } from '../config/read.ts'
@@ -23,7 +24,7 @@ async function start(props: Props): Promise<{
   const broker = await startKafka()
   const kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
   const worker = await Worker.start({
-    kafka,
+    ...serviceContext(kafka),
     props: { 'offset.storage.partitions': '1', 'status.storage.partitions': '1', ...props },
     plugins: new Plugins(),
     address: 'here:8083',

@@ -1,4 +1,5 @@
 /** The internal API for sources that read another Kafka cluster. It is not available to user connectors. */
+import type { Clock } from '@ottla/base'
 import type { ConsumerRecord, Kafka, RecordMetadata } from '@ottla/client'
 import type { ConfigDef, Props } from '../config/read.ts'
 import type {
@@ -27,6 +28,7 @@ export interface RawRecords extends SourceProgress {
 export interface WorkerClient {
   /** The client of the worker. */
   readonly kafka: Kafka
+  readonly clock: Clock
 }
 
 export interface ReadContext extends WorkerClient {

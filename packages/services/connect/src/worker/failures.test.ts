@@ -1,4 +1,5 @@
 import { Kafka } from '@ottla/client'
+import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
@@ -18,7 +19,12 @@ async function failureOf(
     'offset.flush.interval.ms': '50',
     'value.converter': 'org.apache.kafka.connect.storage.StringConverter',
   }
-  const worker = await Worker.start({ kafka, props, plugins: new Plugins([connector]), address: 'here:8083' })
+  const worker = await Worker.start({
+    ...serviceContext(kafka),
+    props,
+    plugins: new Plugins([connector]),
+    address: 'here:8083',
+  })
   onTestFinished(async () => {
     await worker.close()
     await kafka.close()

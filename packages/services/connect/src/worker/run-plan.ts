@@ -20,10 +20,10 @@ export interface PlanJob extends Omit<NewTasks, 'tasks'>, Pick<Task, 'signal' | 
 /** Resolves when `signal` aborts, or when the plan has ended. Rejects only with a ConfigError. */
 export async function runPlan(host: TaskHost, configs: ConfigStore, planned: PlanJob): Promise<void> {
   const { name, connector, props, resolved, signal, reportRetry } = planned
-  const { kafka, logger } = host
+  const { kafka, clock, logger } = host
   const config = readConfig(connector.config, resolved)
   const maxTasks = readConfig(commonConfig, resolved)['tasks.max']
-  const context = { config, props: resolved, name, signal, logger, reportRetry, kafka, maxTasks }
+  const context = { config, props: resolved, name, signal, logger, reportRetry, kafka, clock, maxTasks }
   for (let retries = 0; !signal.aborted; retries++) {
     try {
       for await (const parts of planOf(connector)!(context)) {
@@ -36,7 +36,7 @@ export async function runPlan(host: TaskHost, configs: ConfigStore, planned: Pla
     } catch (error) {
       if (error instanceof ConfigError) throw error
       reportRetry(hidePasswords((error as Error).message))
-      await sleep(kafka.engine.world.clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
+      await sleep(clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
     }
   }
 }

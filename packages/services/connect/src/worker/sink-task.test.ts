@@ -1,5 +1,6 @@
 import { Consumer, Kafka, KafkaError, topic } from '@ottla/client'
 import { avro } from '@ottla/schema/serdes'
+import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { startConnect, WAIT } from '../connect.test-support.ts'
@@ -27,7 +28,12 @@ it('a sink continues after a failed commit, and a repeatedly rejected record yie
     'offset.flush.interval.ms': '50',
     'value.converter': 'org.apache.kafka.connect.storage.StringConverter',
   }
-  const worker = await Worker.start({ kafka, props, plugins: new Plugins([sink]), address: 'here:8083' })
+  const worker = await Worker.start({
+    ...serviceContext(kafka),
+    props,
+    plugins: new Plugins([sink]),
+    address: 'here:8083',
+  })
   const refusal = new KafkaError('REBALANCE_IN_PROGRESS', 'the members of the group change')
   const commit = vi.spyOn(Consumer.prototype, 'commit').mockRejectedValueOnce(refusal)
   onTestFinished(async () => {
@@ -78,7 +84,12 @@ it.each([
     'value.converter': 'io.confluent.connect.avro.AvroConverter',
     'value.converter.schema.registry.url': broker.registryUrl,
   }
-  const worker = await Worker.start({ kafka, props, plugins: new Plugins([sink]), address: 'here:8083' })
+  const worker = await Worker.start({
+    ...serviceContext(kafka),
+    props,
+    plugins: new Plugins([sink]),
+    address: 'here:8083',
+  })
   onTestFinished(async () => {
     await worker.close()
     await kafka.close()

@@ -72,7 +72,7 @@ class WorkerSinkTask {
   readonly #mutex = new Mutex()
 
   constructor(host: TaskHost, task: Task, clients: TaskClients, defaults: Props = {}) {
-    const { kafka, worker, workerProps } = host
+    const { worker, workerProps } = host
     this.#host = host
     this.#task = task
     this.#config = readConfig(sinkConfig, task.props)
@@ -90,7 +90,7 @@ class WorkerSinkTask {
       TASK_PUT: task.props['task.class'] ?? this.#config['connector.class'],
     })
     this.#maxRecords = clients.maxPollRecords
-    this.#committedAt = kafka.engine.world.clock.monotonic()
+    this.#committedAt = host.clock.monotonic()
     this.#kafka = clients.kafka('consumer')
     this.#consumer = this.#kafka.consumer<never>({
       ...clients.consumerOptions,
@@ -217,7 +217,7 @@ class WorkerSinkTask {
     this.#batch = null
     if (!isWritten) return
     this.#positions.markWritten(batch)
-    const { clock } = this.#host.kafka.engine.world
+    const { clock } = this.#host
     if (this.#host.worker['topic.tracking.enable']) {
       await this.#host.statuses.addTopic(this.#task.connector, this.#task.task, batch.topic, clock.now())
     }
@@ -264,7 +264,7 @@ class WorkerSinkTask {
         this.#reportSinkRetry(error)
       }
       this.#batch?.touch()
-      await sleep(this.#kafka.engine.world.clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
+      await sleep(this.#host.clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
       signal.throwIfAborted()
       if (this.#batch?.isStale === true) {
         reportRetry(null)
@@ -349,7 +349,7 @@ class WorkerSinkTask {
 
   /** Commits the last records of an idle task, which no new batch would trigger. */
   async #commitWhileIdle(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#host.kafka.engine.world
+    const { clock } = this.#host
     while (!signal.aborted) {
       await sleep(clock, this.#host.worker['offset.flush.interval.ms'], signal)
       if (!signal.aborted) await this.#commit()
@@ -376,7 +376,7 @@ class WorkerSinkTask {
   }
 
   async #commitNow(): Promise<void> {
-    this.#committedAt = this.#host.kafka.engine.world.clock.monotonic()
+    this.#committedAt = this.#host.clock.monotonic()
     if (this.#sink === null) return
     // A buffering sink may have offsets to commit even if no new records arrived.
     const flushed = (await this.#flush(this.#sink)) ?? this.#positions.uncommitted

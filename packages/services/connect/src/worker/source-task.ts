@@ -1,15 +1,16 @@
 /** Runs a source task: reads, transforms, converts and produces records, and commits offsets. */
+
 import { settledWithin } from '@ottla/base'
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from '@ottla/client'
-import { readConfig } from '../config/read.ts'
-import type { SourceConnector, SourceProgress, SourceRecord } from '../connector.ts'
+import { type ConfigDef, readConfig } from '../config/read.ts'
+import type { SourceConnector, SourceContext, SourceProgress, SourceRecord } from '../connector.ts'
 import { bytesConverter } from '../converters/simple.ts'
 import type { Data, Schema } from '../data/schema.ts'
 import type { Fields } from '../data/values.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { createChain } from './chain.ts'
-import type { RawRecord, RawRecords } from './cluster-source.ts'
+import type { RawRecord, RawRecords, ReadContext } from './cluster-source.ts'
 import { type Converters, createConverters, type SourceConfig, sourceConfig } from './connector-config.ts'
 import { sendRuleDeadLetters } from './dead-letters.ts'
 import type { OffsetStore, SourceOffset } from './offset-store.ts'
@@ -69,7 +70,7 @@ class WorkerSourceTask {
   readonly #preparedTopics = new Set<string>()
 
   constructor(host: TaskHost, task: Task, clients: TaskClients) {
-    const { kafka, worker } = host
+    const { worker } = host
     this.#host = host
     this.#task = task
     this.#clients = clients
@@ -84,10 +85,8 @@ class WorkerSourceTask {
     const transactionalId = transactionalIdOf(host, task.connector, task.task)
     this.#isExactlyOnce = transactionalId !== null
     this.#producer = clients.producer(transactionalId === null ? {} : { transactionalId })
-    this.#committer = new SourceOffsetCommitter(
-      kafka.engine.world.clock,
-      worker['offset.flush.interval.ms'],
-      (offsets) => host.offsets.write(task.connector, offsets),
+    this.#committer = new SourceOffsetCommitter(host.clock, worker['offset.flush.interval.ms'], (offsets) =>
+      host.offsets.write(task.connector, offsets),
     )
   }
 
@@ -101,8 +100,9 @@ class WorkerSourceTask {
     }
     await this.#host.offsets.catchUp()
     const failed = new AbortController()
-    const context = {
+    const context: SourceContext<ConfigDef> & ReadContext = {
       kafka: this.#host.kafka,
+      clock: this.#host.clock,
       config: readConfig(connector.config, this.#task.props),
       props: this.#task.props,
       name,
@@ -113,7 +113,7 @@ class WorkerSourceTask {
       onStored: (listener: (source: Fields, offset: Fields) => void) => this.#committer.listeners.push(listener),
       whenSent: () =>
         settledWithin(
-          this.#host.kafka.engine.world.clock,
+          this.#host.clock,
           this.#host.worker['task.shutdown.graceful.timeout.ms'],
           this.#committer.settled(),
         ),
@@ -129,7 +129,7 @@ class WorkerSourceTask {
   }
 
   async close(): Promise<void> {
-    const { clock } = this.#host.kafka.engine.world
+    const { clock } = this.#host
     const limit = this.#host.worker['task.shutdown.graceful.timeout.ms']
     await settledWithin(clock, limit, this.#committer.close())
     await this.#producer.close({ timeoutMs: limit })
@@ -257,10 +257,10 @@ class WorkerSourceTask {
 
   async #prepareTopic(topic: string): Promise<void> {
     this.#preparedTopics.add(topic)
-    const { kafka, statuses, worker } = this.#host
+    const { statuses, worker } = this.#host
     if (worker['topic.creation.enable']) await this.#createTopic(topic)
     if (!worker['topic.tracking.enable']) return
-    await statuses.addTopic(this.#task.connector, this.#task.task, topic, kafka.engine.world.clock.now())
+    await statuses.addTopic(this.#task.connector, this.#task.task, topic, this.#host.clock.now())
   }
 }
 

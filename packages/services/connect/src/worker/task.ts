@@ -1,4 +1,4 @@
-import type { Logger } from '@ottla/base'
+import type { Clock, Logger } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { Props } from '../config/read.ts'
 import type { OffsetStore } from './offset-store.ts'
@@ -17,6 +17,7 @@ export interface WorkerContext {
 export interface TaskHost extends WorkerContext {
   readonly offsets: OffsetStore
   readonly statuses: StatusStore
+  readonly clock: Clock
   readonly logger: Logger
 }
 

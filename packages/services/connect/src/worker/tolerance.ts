@@ -69,7 +69,7 @@ export class Tolerance {
     signal: AbortSignal,
     onDropped: (error: StageError) => Promise<void> = async () => {},
   ): Promise<T | null> {
-    const { clock } = this.#host.kafka.engine.world
+    const { clock } = this.#host
     const limit = this.#config['errors.retry.timeout']
     const end = limit < 0 ? Infinity : clock.monotonic() + limit
     for (let retries = 0; ; retries++) {

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, hidePasswords, Pump, sleep } from '@ottla/base'
-import type { Kafka } from '@ottla/client'
+import type { ServiceContext } from '@ottla/service-kit'
 import { type Props, readConfig } from '../config/read.ts'
 import { redactingLogger, resolveConnectorProps } from '../config/references.ts'
 import type { WorkUnit } from '../group/messages.ts'
@@ -24,8 +24,7 @@ import { storeTasks } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { taskConfigsOf } from './task-configs.ts'
 
-export interface WorkerOptions {
-  readonly kafka: Kafka
+export interface WorkerOptions extends ServiceContext {
   readonly props: Props
   readonly plugins: Plugins
   /** The `host:port` of the REST API, which is also the worker id in statuses. */
@@ -97,15 +96,17 @@ export class Worker {
     this.plugins = options.plugins
     this.resolve = options.resolve ?? ((props) => resolveConnectorProps(options.props, props))
     this.host = host
-    this.loggers = new Loggers(host.logger, host.kafka.engine.world.clock)
+    this.loggers = new Loggers(host.logger, host.clock)
     this.#runsConnectors = options.runsConnectors ?? true
-    this.#tasks = new JobRunner(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
-    this.#plans = new JobRunner(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
+    this.#tasks = new JobRunner(host.clock, host.worker['task.shutdown.graceful.timeout.ms'])
+    this.#plans = new JobRunner(host.clock, host.worker['task.shutdown.graceful.timeout.ms'])
     this.#restartsTasks = options.restartsTasks ?? false
     this.#pump = new Pump(() => this.#reconcile())
     this.configs = configs
     this.#group = new WorkerGroup({
       kafka: host.kafka,
+      clock: host.clock,
+      logger: options.logger,
       groupId: host.worker['group.id'],
       times: {
         sessionTimeoutMs: host.worker['session.timeout.ms'],
@@ -133,7 +134,7 @@ export class Worker {
   static async start(options: WorkerOptions): Promise<Worker> {
     const { kafka, props } = options
     const config = readConfig(workerConfig, props)
-    const logger = kafka.engine.world.logger.child('connect')
+    const logger = options.logger.child('connect')
     const cluster = { kafka, worker: config, workerProps: props }
     for (const warning of checkWorkerConfig(cluster)) {
       logger.log('warn', 'a setting of the worker has no effect', { warning })
@@ -150,7 +151,7 @@ export class Worker {
       OffsetStore.open(cluster),
       StatusStore.open(cluster),
     ])
-    worker = new Worker(options, { ...cluster, offsets, statuses, logger }, configs, allowlist)
+    worker = new Worker(options, { ...cluster, offsets, statuses, logger, clock: options.clock }, configs, allowlist)
     worker.#lastUnits = JSON.stringify(worker.#units())
     if (worker.#runsConnectors) worker.#group.start()
     return worker
@@ -309,7 +310,7 @@ export class Worker {
   }
 
   async #supervise(connector: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
-    const { clock } = this.host.kafka.engine.world
+    const { clock } = this.host
     for (let retries = 0; !signal.aborted; retries++) {
       const startMs = clock.monotonic()
       await this.#runTask(connector, task, signal)

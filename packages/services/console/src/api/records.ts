@@ -133,6 +133,7 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   const keyWindow = keyWindowOf(call)
   const admin = kafka.admin()
   const options: ScanOptions = {
+    clock: call.clock,
     engine: kafka.engine,
     leaders,
     search: (job: SearchJob) => thread.run({ ...job, ...masking, keyWindow }),

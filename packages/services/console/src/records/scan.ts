@@ -1,6 +1,6 @@
 /** Scans one partition, forwards or backwards. */
 
-import { sleep } from '@ottla/base'
+import { type Clock, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { type Engine, type FetchedBatches, fetchBatches } from '@ottla/client/internal'
 import type { RecordRow, SkippedPartition } from '../record-types.ts'
@@ -12,6 +12,7 @@ import type { SearchLimit } from './search-limit.ts'
 
 export interface ScanOptions {
   readonly engine: Engine
+  readonly clock: Clock
   readonly leaders: Pick<Leaders, 'guard'>
   readonly search: (job: SearchJob) => Promise<SearchResult>
   /** Returns the current log start offset. */
@@ -195,7 +196,7 @@ export class PartitionScan {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, search, topic, filter, columns, isUntruncated, isCommitted } = this.#options
+    const { search, topic, filter, columns, isUntruncated, isCommitted } = this.#options
     const { partition } = this
     for (;;) {
       const hasRequestedOutcomes = this.#hasTransactions
@@ -217,7 +218,7 @@ export class PartitionScan {
       if (result.hasTransactions && !hasRequestedOutcomes) continue
       if (result.hasTransactions && isCommitted && outcomes === 'open') {
         // A new leader does not know yet that these transactions have ended.
-        await sleep(engine.world.clock, NEW_LEADER_BACKOFF_MS)
+        await sleep(this.#options.clock, NEW_LEADER_BACKOFF_MS)
         continue
       }
       this.#options.charge(sizeOfRows(result.records))

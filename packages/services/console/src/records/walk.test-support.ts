@@ -6,6 +6,7 @@ import type { ScanOptions } from './scan.ts'
 export function walkOptions(engine: Engine, changes: Partial<ScanOptions>): ScanOptions {
   return {
     engine,
+    clock: engine.world.clock,
     leaders: { guard: (_topic, _partitions, work) => work() },
     search: (job) => Promise.resolve(searchBatches(job, null)),
     startOf: () => Promise.resolve(0),

@@ -175,7 +175,7 @@ export class Feed {
   }
 
   #scheduleRevalidation(): void {
-    this.#timer = this.#caller.kafka.engine.world.clock.schedule(this.#options.revalidationMs, () => {
+    this.#timer = this.#caller.clock.schedule(this.#options.revalidationMs, () => {
       this.#scheduleRevalidation()
       // Fail closed, even if no broker responds: a caller with unknown permissions must receive no records.
       this.#revalidate().catch((error: unknown) => this.#endSubscribers(gatewayError(error)))

@@ -148,7 +148,7 @@ export class Listener implements Subscriber {
     this.#chunk = { chunk, topic, partition }
     if (this.#endReason !== null) this.#dropChunk()
     // A new leader's high watermark may still lag.
-    else if (chunk.next === offset) await sleep(this.caller.kafka.engine.world.clock, RETRY_MS)
+    else if (chunk.next === offset) await sleep(this.caller.clock, RETRY_MS)
     return this.#chunk === null ? [] : await this.#fromChunk()
   }
 

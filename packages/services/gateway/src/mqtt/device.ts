@@ -259,7 +259,7 @@ export class Device {
   #log(message: string, refusal: MqttError | null): void {
     const details = { clientId: this.#clientId.slice(0, MAX_REASON_LENGTH), reason: refusal?.message }
     if (refusal !== null && this.#caller !== null) {
-      this.#host.warnings.log(this.#caller.kafka.engine.world.logger, message, details)
+      this.#host.warnings.log(this.#caller.logger, message, details)
     }
   }
 

@@ -86,7 +86,7 @@ export class Queues {
   async receive(caller: Caller, options: ReceiveOptions): Promise<Received | null> {
     const { engine } = caller.kafka
     this.#sessionQuota.acquire(caller)
-    const memberId = randomUuid(engine.world.random)
+    const memberId = randomUuid(caller.random)
     const end = (): void => {
       engine.closeLane(memberId)
       this.#sessionQuota.release(caller)
@@ -133,8 +133,7 @@ export class Queues {
   }
 
   async #poll(caller: Caller, memberId: Uuid, options: ReceiveOptions): Promise<Received | null> {
-    const { engine } = caller.kafka
-    const { clock } = engine.world
+    const { clock } = caller
     const untilMs = clock.monotonic() + options.waitMs
     for (;;) {
       const topic = await fetchTopic(caller.kafka, options.topic)
@@ -192,14 +191,14 @@ export class Queues {
       membership = joined
     }
     membership.idle?.cancel()
-    membership.idle = engine.world.clock.schedule(MEMBER_IDLE_MS, membership.leave)
+    membership.idle = caller.clock.schedule(MEMBER_IDLE_MS, membership.leave)
     return membership
   }
 
   /** Resolves when the session is closed or its locks expire. */
   async #awaitSessionEnd(caller: Caller, groupId: string, { receipt, lockMs }: Received): Promise<void> {
     const { engine } = caller.kafka
-    const { clock } = engine.world
+    const { clock } = caller
     const { memberId, brokerId } = receipt
     const body = ShareAcknowledgeRequestType.create({ groupId, memberId, shareSessionEpoch: PROBE_EPOCH })
     const exists = (): Promise<boolean> =>
@@ -233,7 +232,7 @@ const EXPIRED_RECEIPT_ERRORS: readonly number[] = [
 
 /** Without records, resolves to the error of a partition that cannot be read, or to null. */
 async function fetchFrom(
-  { kafka: { engine }, cpu, responseBudget }: Caller,
+  { kafka: { engine }, cpu, responseBudget, logger }: Caller,
   { brokerId, memberId, topic }: { readonly brokerId: number; readonly memberId: Uuid; readonly topic: TopicInfo },
   { group: groupId, maxRecords, waitMs, reserve }: ReceiveOptions,
 ): Promise<Received | GatewayError | null> {
@@ -269,7 +268,7 @@ async function fetchFrom(
   const ranges: Receipt['ranges'] = []
   const collect = (data: ShareFetchResponsePartitionData): void => {
     const views: Received['records'][number][] = []
-    for (const { offset, found, deliveryCount } of acquiredIn(topic.name, data, engine.world.logger)) {
+    for (const { offset, found, deliveryCount } of acquiredIn(topic.name, data, logger)) {
       if (typeof found !== 'number') views.push({ record: found, deliveryCount })
       addOffset(ranges, data.partitionIndex, offset, typeof found === 'number' ? found : Acknowledge.accept)
     }

@@ -12,7 +12,7 @@ export function cachedLookup<T>(caller: Caller, key: string, load: () => Promise
   const registry = caller.registry!
   let cache = caches.get(registry)
   if (cache === undefined) {
-    cache = new LruCache({ maxSize: MAX_ENTRIES, ttl: { ms: TTL_MS, clock: caller.kafka.engine.world.clock } })
+    cache = new LruCache({ maxSize: MAX_ENTRIES, ttl: { ms: TTL_MS, clock: caller.clock } })
     caches.set(registry, cache)
   }
   return cache.getOrCompute(key, load) as Promise<T>

@@ -155,14 +155,14 @@ const decoders = new WeakMap<RegistryClient, RecordDecoder>()
 
 /** Resolves to null if the part has no schema, or if there is no registry. Rejects if it cannot be decoded. */
 export async function withSchema(
-  { kafka, registry, cpu }: Caller,
+  { clock, registry, cpu }: Caller,
   record: ConsumerRecord,
   options: Omit<DecodeOptions<string>, 'topic'>,
 ): Promise<Rendered | null> {
   const named = detectSchema(record[options.part]!, record.headers[headerName(options.part)])
   if (registry === null || named === null) return null
   if (!decoders.has(registry)) {
-    decoders.set(registry, new RecordDecoder(registry, kafka.engine.world.clock, { isRegistryOptional: false }))
+    decoders.set(registry, new RecordDecoder(registry, clock, { isRegistryOptional: false }))
   }
   const result = await decoders
     .get(registry)!

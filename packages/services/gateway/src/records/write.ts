@@ -70,12 +70,12 @@ export async function write(
 }
 
 /** As with any producer, the broker decides whether to auto-create a missing topic. */
-export async function ensureTopic({ kafka: { engine } }: Caller, topic: string): Promise<void> {
+export async function ensureTopic({ kafka: { engine }, clock }: Caller, topic: string): Promise<void> {
   await engine.topics([topic], { create: true }).catch(async (error: unknown) => {
     if (gatewayError(error).code !== 40_401) throw error
     // A topic that is being created is unknown at first, too.
     for (let left = CREATION_POLLS; left > 0 && engine.metadata.topic(topic) === null; left--) {
-      await sleep(engine.world.clock, CREATION_POLL_INTERVAL_MS)
+      await sleep(clock, CREATION_POLL_INTERVAL_MS)
       await engine.refresh([topic])
     }
     await engine.topics([topic])
@@ -89,7 +89,7 @@ export async function ensureTopic({ kafka: { engine } }: Caller, topic: string):
  * with UNKNOWN_ID if its broker does not know the topic id.
  */
 async function writeIdempotently(
-  { kafka: { engine } }: Caller,
+  { kafka: { engine }, clock }: Caller,
   { name: topic, id, partitions: { length: partitionCount } }: TopicInfo,
   records: readonly Outgoing[],
   fingerprint: Buffer,
@@ -113,7 +113,7 @@ async function writeIdempotently(
     failsOnUnknownId && codeOf(response) === ErrorCode.UNKNOWN_TOPIC_ID
   const send = async ([partition, entries]: [number, [number, Outgoing][]]): Promise<void> => {
     const batch = new BatchBuilder(producer)
-    for (const [, { timestamp = engine.world.clock.now(), key, value, headers = {} }] of entries) {
+    for (const [, { timestamp = clock.now(), key, value, headers = {} }] of entries) {
       const list = Object.entries(headers).flatMap(([name, all]) => all.map((one) => ({ key: name, value: one })))
       batch.append(timestamp, key, value, list)
     }

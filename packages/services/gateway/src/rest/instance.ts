@@ -54,7 +54,7 @@ export class Instance {
     this.caller = caller
     this.settings = settings
     this.#groupId = groupId
-    this.#clock = caller.kafka.engine.world.clock
+    this.#clock = caller.clock
   }
 
   runExclusive<T>(work: () => Promise<T>): Promise<T> {

@@ -42,7 +42,7 @@ export class Instances {
     const entry: InstanceEntry = {
       instance,
       drop,
-      idle: caller.kafka.engine.world.clock.schedule(IDLE_TIMEOUT_MS, drop),
+      idle: caller.clock.schedule(IDLE_TIMEOUT_MS, drop),
       calls: 0,
     }
     caller.onEnd.add(drop)
@@ -65,7 +65,7 @@ export class Instances {
       })
     } finally {
       const isIdle = --entry.calls === 0 && this.#entries.get(key) === entry
-      if (isIdle) entry.idle = caller.kafka.engine.world.clock.schedule(IDLE_TIMEOUT_MS, entry.drop)
+      if (isIdle) entry.idle = caller.clock.schedule(IDLE_TIMEOUT_MS, entry.drop)
     }
   }
 

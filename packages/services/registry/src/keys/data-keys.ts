@@ -1,7 +1,8 @@
 /** KEKs, and the wrapped data keys (DEKs) of subjects, with the records of Confluent's `_dek_registry_keys`. */
+
 import { createHash } from 'node:crypto'
-import type { Kafka } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
+import type { ServiceContext } from '@ottla/service-kit'
 import { RegistryError, tooManyKeys } from '../errors.ts'
 import { KeyTopic, PROMPT_COMPACTION } from './key-topic.ts'
 
@@ -76,10 +77,10 @@ export class DataKeys {
   readonly #destroyed = new Map<string, string>()
   #destroyedQuota = createDestroyedQuota()
 
-  constructor(kafka: Kafka, topic: string, maxKeys: number = MAX_KEYS) {
+  constructor({ kafka, clock }: ServiceContext, topic: string, maxKeys: number = MAX_KEYS) {
     const createQuota = (): Quota => new Quota({ resource: 'keys', capacity: maxKeys })
     this.#quota = createQuota()
-    this.#now = () => kafka.engine.world.clock.now()
+    this.#now = () => clock.now()
     this.topic = new KeyTopic(kafka, {
       topic,
       configs: PROMPT_COMPACTION,

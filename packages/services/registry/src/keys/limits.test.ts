@@ -1,5 +1,6 @@
 import { Kafka } from '@ottla/client'
 import { personOf } from '@ottla/schema'
+import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it } from 'vitest'
 import { DataKeys } from './data-keys.ts'
@@ -11,7 +12,7 @@ afterAll(async () => {
   await kafka.close()
   await server.stop()
 })
-const deks = new DataKeys(kafka, 'deks', 5)
+const deks = new DataKeys(serviceContext(kafka), 'deks', 5)
 await deks.create({ name: 'k', kmsType: 'local-kms', kmsKeyId: 'id', shared: false })
 
 it('the data keys of one subject leave room for those of others', async () => {

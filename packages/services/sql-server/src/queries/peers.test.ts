@@ -3,6 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { startCluster } from '@ottla/host/test-support'
 import { SimClock } from '@ottla/io-sim'
+import { Caller } from '@ottla/service-kit'
 import { expect, it, onTestFinished } from 'vitest'
 import { CommandLog } from '../statements/command-log.ts'
 import { Peers, SIGNATURE_HEADER } from './peers.ts'
@@ -14,7 +15,7 @@ it('accepts a signature only at its receiver, for its path, and until it expires
   onTestFinished(() => echo.close().closeAllConnections())
   const clock = new SimClock()
   const join = async (port: number): Promise<Peers> => {
-    const log = new CommandLog(kafka)
+    const log = new CommandLog(new Caller(null, kafka))
     onTestFinished(() => log.close())
     const peers = new Peers(`http://127.0.0.1:${port}`, log, clock)
     await peers.announce()

@@ -1,6 +1,7 @@
-import { LruCache, settledWithin } from '@ottla/base'
+import { type Clock, LruCache, settledWithin } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { fetchSecurityContext } from '@ottla/client/internal'
+import type { ServiceContext } from '@ottla/service-kit'
 import type { PersistentQuery, SchemaAccess } from '@ottla/sql'
 import type { CommandLog, Entry } from '../statements/command-log.ts'
 import { type Acls, allowsAnySubject, assumedGrants, findRevoked, type Grant, listAcls } from './grants.ts'
@@ -18,16 +19,18 @@ interface Listing {
 /** Checks that the authors of queries still exist and have their permissions. All queries share one listing. */
 export class QueryAuthorizer {
   readonly #kafka: Kafka
+  readonly #clock: Clock
   readonly #log: CommandLog
   readonly #mechanism: string | null
   /** Keyed by catalog version, so that a new query is not checked against ACLs that predate it. */
   readonly #listings: LruCache<number, Promise<Listing>>
 
-  constructor(kafka: Kafka, log: CommandLog, passwordMechanism: string | null) {
+  constructor({ kafka, clock }: ServiceContext, log: CommandLog, passwordMechanism: string | null) {
     this.#mechanism = passwordMechanism
     this.#kafka = kafka
+    this.#clock = clock
     this.#log = log
-    this.#listings = new LruCache({ maxSize: 1, ttl: { ms: RECHECK_INTERVAL_MS, clock: kafka.engine.world.clock } })
+    this.#listings = new LruCache({ maxSize: 1, ttl: { ms: RECHECK_INTERVAL_MS, clock } })
   }
 
   /** Rejects if a permission is revoked, or cannot be confirmed. */
@@ -41,7 +44,7 @@ export class QueryAuthorizer {
       (current) => (problem = findProblem(query, entry, current)),
       (error: unknown) => (problem = `the permissions of its author cannot be checked: ${(error as Error).message}`),
     )
-    await settledWithin(this.#kafka.engine.world.clock, TIMEOUT_MS, checked)
+    await settledWithin(this.#clock, TIMEOUT_MS, checked)
     if (problem !== null) throw new Error(problem)
   }
 

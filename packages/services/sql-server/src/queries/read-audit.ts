@@ -15,7 +15,7 @@ const fetches = new WeakMap<Caller, LruCache<string, Promise<boolean>>>()
 
 /** Resolves to false if the topic has no record to fetch, in which case the store must not be read. */
 export function auditRead(caller: Caller, topic: string): Promise<boolean> {
-  const { clock } = caller.kafka.engine.world
+  const { clock } = caller
   if (!fetches.has(caller)) fetches.set(caller, new LruCache({ maxSize: MAX_TOPICS, ttl: { ms: INTERVAL_MS, clock } }))
   return fetches.get(caller)!.getOrCompute(topic, () => fetchOne(caller, topic))
 }

@@ -1,5 +1,6 @@
 import { sleep } from '@ottla/base'
 import { type Kafka, partial } from '@ottla/client'
+import type { ServiceContext } from '@ottla/service-kit'
 import type { PersistentQuery } from '@ottla/sql'
 
 const POLL_INTERVAL_MS = 100
@@ -10,10 +11,9 @@ const POLL_INTERVAL_MS = 100
  * resolves to false if that was not confirmed in time.
  */
 export async function watchRestarts(
-  kafka: Kafka,
+  { kafka, clock }: Pick<ServiceContext, 'kafka' | 'clock'>,
   queries: readonly PersistentQuery[],
 ): Promise<(timeoutMs: number) => Promise<boolean>> {
-  const { clock } = kafka.engine.world
   const groupIds = queries.map(({ applicationId }) => applicationId)
   const oldMembers = new Set(await memberIdsOf(kafka, groupIds))
   return async (timeoutMs) => {

@@ -1,6 +1,7 @@
 /** Each server runs each persistent query. The group of a query divides its partitions among them. */
+
 import { isDeepStrictEqual } from 'node:util'
-import { backoffMs, type CpuQuota, sleep } from '@ottla/base'
+import { backoffMs, type Clock, type CpuQuota, type Logger, type Random, sleep } from '@ottla/base'
 import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
@@ -18,6 +19,9 @@ const MAX_MESSAGE_LENGTH = 2000
 export interface RunnersOptions {
   /** Returns the server's own clients. */
   readonly environment: () => Omit<Environment, 'onProblem'>
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly random: Random
   readonly log: CommandLog
   readonly peers: Peers
   readonly memory: StateBudget
@@ -80,7 +84,7 @@ class Runner {
   }
 
   async #keepRunning(query: PersistentQuery): Promise<void> {
-    const { clock, logger, random } = this.#options.environment().kafka.engine.world
+    const { clock, logger, random } = this.#options
     for (let failures = 0; !this.#isStopped; ) {
       try {
         await this.#runWithinLimits(query)
@@ -122,7 +126,7 @@ class Runner {
 
   /** Rejects when the query is evicted, even if it is idle or has only standby tasks. */
   async #watchState({ memory, disk }: Accounts, signal: AbortSignal): Promise<void> {
-    const { directory, environment } = this.#options
+    const { directory } = this.#options
     for (let charged = 0; !signal.aborted; ) {
       const storeBytes = (await directory?.sizeOf(this.applicationId)) ?? 0
       const bytes = storeBytes + (this.running?.streams.temporaryDiskBytes ?? 0)
@@ -130,7 +134,7 @@ class Runner {
       charged = bytes
       disk.check()
       memory.check()
-      await sleep(environment().kafka.engine.world.clock, STATE_CHECK_INTERVAL_MS, signal)
+      await sleep(this.#options.clock, STATE_CHECK_INTERVAL_MS, signal)
     }
   }
 
@@ -177,7 +181,7 @@ class Runner {
     const watchPermissions = async (): Promise<void> => {
       while (!ended.signal.aborted) {
         await authorizer.authorize(query)
-        await sleep(environment().kafka.engine.world.clock, RECHECK_INTERVAL_MS, ended.signal)
+        await sleep(this.#options.clock, RECHECK_INTERVAL_MS, ended.signal)
       }
     }
     try {
@@ -238,7 +242,7 @@ export class Runners {
 
   /** Stops a runner, and deletes its files if the query has ended rather than the server. */
   #retire(applicationId: string, runner: Runner | null): void {
-    const { directory, environment, log } = this.#options
+    const { directory, log } = this.#options
     const hasEnded =
       !this.#isClosed && ![...log.catalog.queries.values()].some((one) => one.applicationId === applicationId)
     const retire = async (): Promise<void> => {
@@ -247,7 +251,7 @@ export class Runners {
     }
     const stopping: Promise<void> = retire()
       .catch((error: unknown) => {
-        const { logger } = environment().kafka.engine.world
+        const { logger } = this.#options
         logger.log('warn', 'the files of an ended query were not deleted', { applicationId, error: String(error) })
       })
       .then(() => {
@@ -267,7 +271,7 @@ export class Runners {
   async cleanUp(timeoutMs: number): Promise<void> {
     const { environment, log } = this.#options
     const { kafka } = environment()
-    const { clock, logger } = kafka.engine.world
+    const { clock, logger } = this.#options
     const end = clock.monotonic() + timeoutMs
     await Promise.all(this.#stopping.values())
     for (const applicationId of log.leftovers) {

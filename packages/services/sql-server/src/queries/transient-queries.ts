@@ -65,7 +65,7 @@ export class TransientQueries {
 
   async run(statement: Select, given: Call, output: Output): Promise<void> {
     using _permit = { [Symbol.dispose]: this.#quota.acquire(given.caller) }
-    const queryId = `transient_${randomUuid(given.caller.kafka.engine.world.random)}`
+    const queryId = `transient_${randomUuid(given.caller.random)}`
     const running: ActiveQuery = { user: given.author, stop: new AbortController(), bytes: 0 }
     const signal = AbortSignal.any([given.signal, running.stop.signal])
     const call = { ...given, signal, environment: { ...given.environment, ...notesFor(output) } }
@@ -151,7 +151,7 @@ async function fromStore(
 
 async function send(query: Query, { signal, caller }: Call, output: Output): Promise<void> {
   const { table, ends } = query
-  const { clock } = caller.kafka.engine.world
+  const { clock } = caller
   let sending: Promise<void> | null = null
   let isChanged = false
   let isOver = false

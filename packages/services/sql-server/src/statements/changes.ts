@@ -49,7 +49,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
     const version = removes ? catalog.version : null
     const { author } = call
     const { principal } = call.caller
-    const untilRestarted = await watchRestarts(options.kafka, restartedBy(command, catalog))
+    const untilRestarted = await watchRestarts(options, restartedBy(command, catalog))
     const offset = await log.append({ command, commandId, author, principal, version, ...authorization })
     if (offset === null) continue
     call.onChange(statement.type, commandId)

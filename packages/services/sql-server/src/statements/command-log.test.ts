@@ -1,12 +1,13 @@
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
+import { Caller } from '@ottla/service-kit'
 import type { Command } from '@ottla/sql'
 import { expect, it, onTestFinished } from 'vitest'
 import { ORDERS, SALES, setUp } from '../servers.test-support.ts'
 import { CommandLog } from './command-log.ts'
 
 async function openLog(kafka: Kafka): Promise<CommandLog> {
-  const log = new CommandLog(kafka)
+  const log = new CommandLog(new Caller(null, kafka))
   onTestFinished(() => log.close())
   await log.start()
   return log

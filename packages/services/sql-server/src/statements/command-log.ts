@@ -1,10 +1,10 @@
 /** The command topic that all servers share. Each command has a unique key, so compaction retains them all. */
 
-import { randomUuid, type Timer } from '@ottla/base'
+import { type Clock, type Random, randomUuid, type Timer } from '@ottla/base'
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { TopicLog, topicRights } from '@ottla/platform'
-import { PeerAuthenticator } from '@ottla/service-kit'
+import { type Caller, PeerAuthenticator } from '@ottla/service-kit'
 import { Catalog, type Command } from '@ottla/sql'
 import type { CommandStatus } from '@ottla/sql/client'
 import type { Grant } from '../queries/grants.ts'
@@ -56,6 +56,8 @@ export class CommandLog {
   /** Called after catalog changes, except during the initial replay. */
   onChange: () => void = () => {}
   readonly #kafka: Kafka
+  readonly #clock: Clock
+  readonly #random: Random
   /** This server's in-flight commands, with their offsets once they are applied. */
   readonly #inFlight = new Map<string, number | null>()
   #log: Promise<TopicLog> | null = null
@@ -63,8 +65,10 @@ export class CommandLog {
   #isClosed = false
   #timer: Timer | null = null
 
-  constructor(kafka: Kafka) {
+  constructor({ kafka, clock, random }: Caller) {
     this.#kafka = kafka
+    this.#clock = clock
+    this.#random = random
   }
 
   async start(): Promise<void> {
@@ -80,7 +84,7 @@ export class CommandLog {
 
   /** Resolves to the command's offset, or to null if a conflicting command was applied first. */
   async append(entry: Entry): Promise<number | null> {
-    const key = `command ${randomUuid(this.#kafka.engine.world.random)}`
+    const key = `command ${randomUuid(this.#random)}`
     this.#inFlight.set(key, null)
     try {
       await this.#write(key, entry)
@@ -145,10 +149,7 @@ export class CommandLog {
     if (this.#isOpen || this.#isClosed) return
     // The next request reports a persistent error.
     const poll = (): Promise<void> => this.catchUp().catch(() => {})
-    this.#timer = this.#kafka.engine.world.clock.schedule(
-      POLL_INTERVAL_MS,
-      () => void poll().then(() => this.#schedulePoll()),
-    )
+    this.#timer = this.#clock.schedule(POLL_INTERVAL_MS, () => void poll().then(() => this.#schedulePoll()))
   }
 
   #apply(key: string, value: unknown, offset: number): void {

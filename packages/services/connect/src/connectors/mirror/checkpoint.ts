@@ -33,7 +33,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
   otherSettings: otherMirrorSettings,
   validate: (config, props) => validateClusters(props, config.enabled),
   async *plan(context) {
-    const { config, kafka, signal, maxTasks } = context
+    const { config, clock, signal, maxTasks } = context
     if (!config.enabled || intervalMs(config, 'emit.checkpoints') === Infinity) {
       yield []
       return
@@ -54,7 +54,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
       yield await find()
       return
     }
-    for await (const _ of dueJobs(kafka.engine.world.clock, signal, { refresh })) yield await find()
+    for await (const _ of dueJobs(clock, signal, { refresh })) yield await find()
   },
   read: (context) =>
     withReconnect(
@@ -69,12 +69,12 @@ export const mirrorCheckpoint: Connector = clusterSource({
 const escapeGroup = (group: string): string => group.replaceAll(',', '\0')
 
 async function* checkpoints(context: Context): AsyncIterable<readonly SourceRecord[]> {
-  const { config, kafka, signal } = context
+  const { config, clock, signal } = context
   await using clusters = new Clusters(context)
   const groups = new GroupOffsetTranslator(context, clusters)
   await groups.load()
   const intervals = { emit: intervalMs(config, 'emit.checkpoints'), commit: intervalMs(config, 'sync.group.offsets') }
-  for await (const due of dueJobs(kafka.engine.world.clock, signal, intervals)) {
+  for await (const due of dueJobs(clock, signal, intervals)) {
     if (due.has('emit')) {
       yield (await groups.translate()).map((one) => ({
         ...AS_BYTES,

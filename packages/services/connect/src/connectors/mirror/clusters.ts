@@ -1,5 +1,5 @@
 /** The connections of a connector to its source and its target. */
-import { type Logger, settledWithin } from '@ottla/base'
+import type { Logger } from '@ottla/base'
 import { type Admin, type FetchOptions, Kafka, KafkaError, type KafkaOptions, type Producer } from '@ottla/client'
 import { kafkaOptionsOf } from '@ottla/client/internal'
 import { type Props, withPrefix } from '../../config/read.ts'
@@ -44,11 +44,10 @@ export async function connectionOf(settings: Props): Promise<KafkaOptions> {
 
 /** Does not wait long for a cluster that cannot be reached. */
 export async function disconnect(kafka: Kafka): Promise<void> {
-  await settledWithin(
-    kafka.engine.world.clock,
-    CLOSE_TIMEOUT_MS,
-    kafka.close().catch(() => {}),
-  )
+  await kafka.engine
+    .deadline(CLOSE_TIMEOUT_MS)
+    .within(kafka.close())
+    .catch(() => {})
   kafka.engine.close()
 }
 

@@ -22,8 +22,7 @@ export const mirrorHeartbeat: Connector = clusterSource({
     await clusters.prepare('target', HEARTBEATS, context.config['heartbeats.topic.replication.factor'])
     yield [{}]
   },
-  async *read({ config, kafka, signal }) {
-    const { clock } = kafka.engine.world
+  async *read({ config, clock, signal }) {
     const source = {
       sourceClusterAlias: config['source.cluster.alias'],
       targetClusterAlias: config['target.cluster.alias'],

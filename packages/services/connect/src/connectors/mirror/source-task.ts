@@ -32,7 +32,7 @@ interface PartitionState extends TopicPartition {
 }
 
 export async function* copy(context: Context): AsyncIterable<Chunk> {
-  const { signal, reportRetry, kafka } = context
+  const { signal, reportRetry, clock } = context
   await using clusters = new Clusters(context)
   const syncs = await createSyncWriter(context, clusters)
   const task = new MirrorSourceTask(context, clusters, syncs)
@@ -49,7 +49,7 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
         if (signal.aborted) return
         if (!(error instanceof KafkaError)) throw error
         if (error.code !== 'OFFSET_OUT_OF_RANGE') reportRetry(`the source cannot be read: ${error.message}`)
-        await sleep(kafka.engine.world.clock, backoffMs(retries, 100, RETRY_BACKOFF_MS), signal)
+        await sleep(clock, backoffMs(retries, 100, RETRY_BACKOFF_MS), signal)
       }
     }
   } finally {
@@ -61,12 +61,12 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
 
 /** A lost sync makes translations less exact, but not wrong. So the copy does not wait for them. */
 async function createSyncWriter(context: Context, clusters: Clusters): Promise<OffsetSyncWriter | null> {
-  const { config, kafka, logger, signal } = context
+  const { config, clock, logger, signal } = context
   if (!config['emit.offset-syncs.enabled']) return null
   const producer = await clusters.producer(config['offset-syncs.topic.location'] as Side)
   const topic = offsetSyncsTopic(config)
   let hasFailed = false
-  return new OffsetSyncWriter(kafka.engine.world.clock, config['offset.lag.max'], (syncs) => {
+  return new OffsetSyncWriter(clock, config['offset.lag.max'], (syncs) => {
     const records = syncs.map((one) => ({ ...writeOffsetSync(one), partition: 0 }))
     producer.sendBatch(topic, records).then(
       () => (hasFailed = false),
@@ -152,7 +152,7 @@ class MirrorSourceTask {
   /** The report is committed with the offset after the gap, so exactly-once also applies to it. */
   #reportLoss({ topic, partition, source, position }: PartitionState, log: LogIdentity, start: number): Chunk {
     const next = position?.offset ?? null
-    const { config, logger, kafka } = this.#context
+    const { config, logger, clock } = this.#context
     const cluster = config['source.cluster.alias']
     const reports = config['ottla.lost.records.topic']
     // Most topics predate their flow. Records deleted before then count as lost only if reports are enabled.
@@ -170,19 +170,19 @@ class MirrorSourceTask {
     if (reports === null) return [progress]
     const key = Buffer.from(cluster)
     const value = Buffer.from(JSON.stringify(lost))
-    const record = { key, value, headers: {}, partition: 0, offset: -1, timestamp: kafka.engine.world.clock.now() }
+    const record = { key, value, headers: {}, partition: 0, offset: -1, timestamp: clock.now() }
     return [{ ...progress, topic: reports, records: [record], bytes: value.length, isReport: true }]
   }
 
   /** If some assigned partitions are unreadable, returns after a while so that they are retried. */
   async *read(source: Kafka, states: readonly PartitionState[]): AsyncIterable<Chunk> {
-    const { signal, kafka } = this.#context
+    const { signal, clock } = this.#context
     const options = { ...this.#clusters.fetchOptions('source'), autoOffsetReset: 'none', isTraced: false } as const
     await using consumer = source.consumer({ ...options, bufferBytes: 4 * MAX_CHUNK_BYTES })
     consumer.assign(states.map(({ topic, partition }) => ({ topic, partition })))
     for (const { topic, position } of states) consumer.seekToPosition(topic, position!)
     const stop = (): void => consumer.stop()
-    const timer = states.length < this.#states.size ? kafka.engine.world.clock.schedule(RETRY_BACKOFF_MS, stop) : null
+    const timer = states.length < this.#states.size ? clock.schedule(RETRY_BACKOFF_MS, stop) : null
     signal.addEventListener('abort', stop)
     if (signal.aborted) stop()
     const run: Parameters<typeof chunksOf>[1] = (add) =>
@@ -196,7 +196,7 @@ class MirrorSourceTask {
         },
       })
     try {
-      for await (const chunk of chunksOf(kafka.engine.world.clock, run, stop)) {
+      for await (const chunk of chunksOf(clock, run, stop)) {
         yield chunk.map((one) => this.#toRawRecords(one))
       }
     } finally {

@@ -23,7 +23,7 @@ export const mirrorSource: Connector = clusterSource({
     return { 'exactly.once.support': 'Set consumer.isolation.level=read_committed, or aborted records are copied' }
   },
   async *plan(context) {
-    const { config, kafka, signal, maxTasks } = context
+    const { config, clock, signal, maxTasks } = context
     if (!config.enabled) {
       yield []
       return
@@ -36,7 +36,7 @@ export const mirrorSource: Connector = clusterSource({
       configs: intervalMs(config, 'sync.topic.configs'),
       acls: intervalMs(config, 'sync.topic.acls'),
     }
-    for await (const due of dueJobs(kafka.engine.world.clock, signal, intervals)) {
+    for await (const due of dueJobs(clock, signal, intervals)) {
       if (due.has('refresh') || !topics.isComplete) {
         yield assignRoundRobin(ASSIGNED_PARTITIONS_CONFIG, await topics.refresh(), maxTasks)
       }
