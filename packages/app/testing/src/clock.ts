@@ -1,7 +1,7 @@
 /** The wall clock of a test cluster. Its monotonic clock never jumps: see docs/design/simulation-and-time.md. */
 import { drained, Mutex, sleep } from '@ottla/base'
-import { skipTime } from '@ottla/broker'
 import { type Duration, msOf } from './duration.ts'
+import { skipTime } from './skip-time.ts'
 import type { TestCluster } from './test-cluster.ts'
 
 /** The time of one cluster. It runs like real time, and `advance` moves it ahead. */
@@ -81,13 +81,15 @@ export class ClusterClock implements TestClock {
     await cuts.fenceOverdue()
     const disconnectedMembers = interceptor.disconnectedMembers()
     const commitTimeoutMs = cuts.hasCutNodes ? COMMIT_TIMEOUT_MS.cut : COMMIT_TIMEOUT_MS.whole
-    const skips = cluster.running.map(async ({ id, node }) => {
-      const disconnectedFollowers = cluster.brokers.map((other) => other.id).filter((other) => cuts.isCut(id, other))
-      await skipTime(node.broker, { ms, disconnectedMembers, disconnectedFollowers, commitTimeoutMs })
+    const skips = cluster.running.map(async (broker) => {
+      const disconnectedFollowers = cluster.brokers
+        .map((other) => other.id)
+        .filter((other) => cuts.isCut(broker.id, other))
+      await skipTime(broker, { ms, disconnectedMembers, disconnectedFollowers, commitTimeoutMs })
     })
     await Promise.all(skips)
     if (cuts.hasCutNodes) await this.#waitForIdleClients().then(() => cluster.caughtUp())
-    await Promise.all(cluster.running.map(({ node }) => node.broker.replicas.logs.skipTime()))
+    await Promise.all(cluster.running.map(({ node }) => node.broker.replicas.logs.runCleanup()))
     if (!cuts.hasCutNodes) await Promise.all(cluster.running.map(({ node }) => node.runTiering()))
   }
 

@@ -57,6 +57,7 @@ export class TestBroker implements RunningBroker {
   readonly #disk: MemoryDisk
   #port: number
   #run: Run | null = null
+  #skippedLagMs = 0
 
   constructor(options: TestBrokerOptions) {
     this.id = options.id
@@ -101,6 +102,7 @@ export class TestBroker implements RunningBroker {
       config,
       world: {
         clock,
+        lagClock: { monotonic: () => clock.monotonic() + this.#skippedLagMs },
         random: new NodeRandom(),
         disk: this.#disk,
         network: properties.hasPeers ? withPeers(clients, host) : clients,
@@ -141,6 +143,11 @@ export class TestBroker implements RunningBroker {
     await new Promise<void>((resolve) => new NodeClock().defer(resolve))
     this.#disk.releaseLocks()
     await this.#options.onKilled(brokerEpoch)
+  }
+
+  /** Advances the clock with which this broker measures the lag of its followers. */
+  advanceLagClock(ms: number): void {
+    this.#skippedLagMs += ms
   }
 
   #running(): Run {

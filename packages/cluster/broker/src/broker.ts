@@ -51,6 +51,8 @@ export interface BrokerOptions {
   readonly config: BrokerConfig
   readonly clusterId: string
   readonly clock: Clock
+  /** Measures how long followers have been behind. Default: `clock`. */
+  readonly lagClock?: Pick<Clock, 'monotonic'> | undefined
   readonly network: Network
   /** Authenticates inter-broker connections. */
   readonly authenticate?: Authenticate | undefined
@@ -153,7 +155,7 @@ export class Broker implements MetadataPublisher {
       brokerId: id,
       metadata,
       logs: options.logs,
-      rules: createReplicationContext(config, clock, metadata),
+      rules: createReplicationContext(config, options.lagClock ?? clock, metadata),
       fetchers: this.#fetchers,
       clock,
       logger: logger.child('replicas'),

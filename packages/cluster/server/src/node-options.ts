@@ -35,6 +35,8 @@ export interface NodeSecurity {
 /** A node's I/O dependencies, real or simulated. */
 export interface NodeWorld {
   readonly clock: Clock
+  /** Measures how long followers have been behind. Default: `clock`. */
+  readonly lagClock?: Pick<Clock, 'monotonic'> | undefined
   readonly random: Random
   readonly disk: Disk
   readonly network: Network

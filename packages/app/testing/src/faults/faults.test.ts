@@ -139,6 +139,7 @@ it('fences a broker that is cut off, and removes a follower that is cut off from
   await kafka.producer({ acks: 1, idempotent: false }).send(orders, { value: 'b' })
   await cluster.clock.advance('31s')
   await vi.waitFor(async () => expect((await state()).isr).not.toContain(follower), 10_000)
+  expect((await state()).isr).toHaveLength(2)
   cut.heal()
   await vi.waitFor(async () => expect((await state()).isr).toHaveLength(3), 10_000)
   cluster.network.cut(leader, 'nodes')

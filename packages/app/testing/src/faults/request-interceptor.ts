@@ -1,6 +1,7 @@
 /** Intercepts client requests to apply faults and network partitions, and tracks which group members are dead. */
+
 import { type Clock, scheduleAt } from '@ottla/base'
-import type { SkippedTime } from '@ottla/broker'
+import type { DisconnectedMember } from '@ottla/coordinator'
 import type { ConnectionContext } from '@ottla/dispatch'
 import type { ConnectionHandler, RequestFrame, ServerConnection } from '@ottla/net'
 import { ApiKey, ErrorCode } from '@ottla/protocol'
@@ -126,7 +127,7 @@ export class RequestInterceptor {
   }
 
   /** A member is dead if its client has disconnected or is partitioned. */
-  disconnectedMembers(): SkippedTime['disconnectedMembers'] {
+  disconnectedMembers(): DisconnectedMember[] {
     const isDisconnected = (link: ClientLink | null): boolean => {
       if (link === null) return true
       if (!link.isDropped) return link.connection.closed || this.#isCut(link)

@@ -310,7 +310,10 @@ class FetchOperation implements FetchWork<FetchResponse> {
     leader.updateFollowerLogStart(followerId, logStartOffset)
     leader.followerFetched(followerId, fetchOffset, replicaId === followerId ? replicaEpoch : -1)
     if (!leader.isFollowerIdle(followerId, fetchOffset)) return
-    this.#context.caughtUp(index, outcome, (lastFetchMs) => leader.isr.caughtUpAt(followerId, lastFetchMs))
+    const { clock } = this.#call.broker
+    this.#context.caughtUp(index, outcome, (lastFetchMs) =>
+      leader.isr.wasCaughtUp(followerId, clock.monotonic() - lastFetchMs),
+    )
   }
 
   isEnough(read: FetchRead): boolean {

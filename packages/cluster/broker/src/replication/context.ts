@@ -6,7 +6,7 @@ import type { ReplicationContext } from './in-sync-replicas.ts'
 /** Provides the lag limit and the broker eligibility for ISR membership. */
 export function createReplicationContext(
   config: BrokerConfig,
-  clock: Clock,
+  clock: Pick<Clock, 'monotonic'>,
   metadata: MetadataView,
 ): ReplicationContext {
   return {

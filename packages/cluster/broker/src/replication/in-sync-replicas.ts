@@ -86,18 +86,13 @@ export class InSyncReplicas {
   }
 
   /**
-   * A fetch session skips `fetched` for an idle partition. When the idle period ends, it reports the time of its last
+   * A fetch session skips `fetched` for an idle partition. When the idle period ends, it reports the age of its last
    * request instead, so that the follower's lag counts from there.
    */
-  caughtUpAt(brokerId: number, timeMs: number): void {
+  wasCaughtUp(brokerId: number, agoMs: number): void {
+    const timeMs = this.#context.now() - agoMs
     const follower = this.#followers.get(brokerId)
     if (follower !== undefined) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, timeMs)
-  }
-
-  /** For a test that has advanced the clock by `ms`, while this follower could not fetch. */
-  skipTime(brokerId: number, ms: number): void {
-    const follower = this.#followers.get(brokerId)
-    if (follower !== undefined) follower.lastCaughtUpMs -= ms
   }
 
   /** The offset to which the high watermark may advance: the minimum end offset over the maximal ISR. */

@@ -468,8 +468,8 @@ export class LogManager {
     return Math.min(intervalMs, this.#options.recoveryPointCheckpointIntervalMs ?? DEFAULT_CHECKPOINT_MS)
   }
 
-  /** Runs retention and compaction immediately, for a test that has advanced the clock. */
-  async skipTime(): Promise<void> {
+  /** Runs retention and compaction immediately, instead of at their next interval. */
+  async runCleanup(): Promise<void> {
     for (const log of this.logs()) {
       if (log.config.cleanupCompact) await log.rollIfDue()
     }

@@ -195,6 +195,6 @@ it('copies of truncated tails share a budget and expire, unlike those of committ
   expect(exists()).toEqual([true, false, true, true])
   await scene.clock.drive(scene.manager.shutdown(7))
   await scene.clock.runFor(8 * 24 * 3600 * 1000)
-  await scene.clock.drive((await startLogManager(scene, {}, { paths })).skipTime())
+  await scene.clock.drive((await startLogManager(scene, {}, { paths })).runCleanup())
   expect(exists()).toEqual([true, false, false, false])
 })

@@ -164,7 +164,7 @@ it('a segment that compaction has shortened just before a crash is not damaged',
   manager.start(() => 7)
   await t.clock.runFor(1001)
   log.updateHighWatermark(6)
-  await t.clock.drive(manager.skipTime())
+  await t.clock.drive(manager.runCleanup())
   t.sim.kill()
   expect(t.sim.peek(segment(0))!.length).toBeLessThan(LONG.length)
   expect((await t.start()).get('t', 0)!.damage).toBeNull()

@@ -93,6 +93,7 @@ export class NodeBroker {
       config,
       clusterId: storage.clusterId,
       clock: world.clock,
+      lagClock: world.lagClock,
       ...toBrokers!,
       random: world.random.fork('broker'),
       logger: world.logger.child('broker'),
