@@ -290,3 +290,22 @@ export const serviceFrontEnds: Readonly<Record<string, string>> = { mcp: 'consol
 
 /** Packages that the tests of any package may import: the simulated world. */
 export const testOnlyImports: readonly string[] = ['io-sim']
+
+/** The packages that may import `@ottla/client/internal`, and in how many production files. Only lower these limits. */
+export const clientInternalImporters: Readonly<Record<string, number>> = {
+  backup: 3,
+  cli: 8,
+  connect: 7,
+  console: 8,
+  gateway: 5,
+  host: 1,
+  mirror: 4,
+  platform: 11,
+  registry: 1,
+  server: 1,
+  'service-kit': 2,
+  sql: 1,
+  'sql-server': 1,
+  streams: 5,
+  testing: 1,
+}

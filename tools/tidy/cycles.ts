@@ -4,7 +4,13 @@ import type { Finding, SourceFile } from './files.ts'
 import { IMPORT } from './layering.ts'
 
 /** These files put parts together. A part gets what it uses, and never the whole. */
-const ROOTS: readonly string[] = ['packages/cluster/broker/src/broker.ts']
+const ROOTS: readonly string[] = [
+  'packages/cluster/broker/src/broker.ts',
+  'packages/clients/client/src/kafka.ts',
+  'packages/clients/client/src/admin/admin.ts',
+  'packages/clients/client/src/consumer/consumer.ts',
+  'packages/clients/client/src/producer/producer.ts',
+]
 
 export function cycles(files: readonly SourceFile[], roots: readonly string[] = ROOTS): Finding[] {
   const texts = new Map(files.map(({ path, text }) => [path, text]))

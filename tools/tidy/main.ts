@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import { banned } from './banned.ts'
+import { clientInternals } from './client-internals.ts'
 import { comments } from './comments.ts'
 import { apis, documents, scripts } from './completeness.ts'
 import { cycles } from './cycles.ts'
@@ -17,6 +18,7 @@ const files = readFiles(join(import.meta.dirname, '..', '..'))
 const findings: Finding[] = [
   layering,
   cycles,
+  clientInternals,
   banned,
   errorWording,
   functions,

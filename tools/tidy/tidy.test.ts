@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { banned } from './banned.ts'
+import { clientInternals } from './client-internals.ts'
 import { comments } from './comments.ts'
 import { apis, documents, scripts } from './completeness.ts'
 import { cycles } from './cycles.ts'
@@ -27,6 +28,23 @@ describe('cycles', () => {
   })
   it('ignores cycles among other files', () => expect(check(`import { A } from './a.ts'\n`)).toEqual([]))
   it('fails if the file has moved', () => expect(cycles(parts, ['src/other.ts'])).toHaveLength(1))
+})
+
+describe('client internals', () => {
+  const importer = (name: string) =>
+    file(`packages/services/gateway/src/${name}`, `import { a } from '@ottla/client/internal'\n`)
+  it('limits the production files of each package that import them', () => {
+    expect(clientInternals([importer('a.ts'), importer('a.test.ts')], { gateway: 1 })).toEqual([])
+    expect(clientInternals([importer('a.ts'), importer('b.ts')], { gateway: 1 })).toHaveLength(1)
+    expect(clientInternals([importer('a.ts')], {})).toHaveLength(1)
+  })
+  it.each(['kafka.engine.world.clock', 'const { world, options } = kafka.engine'])(
+    'rejects `%s` in a service',
+    (text) => {
+      expect(clientInternals([file('packages/services/gateway/src/a.ts', text)])).toHaveLength(1)
+      expect(clientInternals([file('packages/clients/streams/src/a.ts', text)])).toEqual([])
+    },
+  )
 })
 
 describe('layering', () => {

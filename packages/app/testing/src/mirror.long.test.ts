@@ -1,7 +1,6 @@
 /** Mirrors together with the registry, share groups and ACLs. */
 
 import { Kafka } from '@ottla/client'
-import { setShareOffsets } from '@ottla/client/internal'
 import { type MirrorStatus, Mirrors } from '@ottla/platform'
 import { expect, it, vi } from 'vitest'
 import { startKafka } from './index.ts'
@@ -63,7 +62,7 @@ it('a share group resumes at its offsets', async () => {
   await using a = new Kafka({ brokers: source.brokers })
   await using b = new Kafka({ brokers: target.brokers })
   await a.producer().sendBatch('orders', [{ value: 'a' }, { value: 'b' }])
-  await setShareOffsets(a.engine, 'workers', [{ ...ORDERS, offset: 1 }], {})
+  await a.admin().groups.commit('workers', [{ ...ORDERS, offset: 1 }], { isShareGroup: true })
   await new Mirrors(b).create('dr', { from: source.bootstrapServers, topics: 'orders', groups: '.*' })
   await vi.waitFor(
     async () => expect(await b.admin().groups.committed('workers')).toMatchObject([{ offset: 1 }]),

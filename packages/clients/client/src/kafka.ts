@@ -1,24 +1,33 @@
-import { type Logger, type LogLevel, option, type RuleDeadLetter, type SaslOptions } from '@ottla/base'
+import {
+  type Logger,
+  type LogLevel,
+  type OptionRule,
+  type OptionRules,
+  option,
+  type RuleDeadLetter,
+  type SaslOptions,
+} from '@ottla/base'
 import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { Admin } from './admin/admin.ts'
 import { clientAuthenticator } from './authenticator.ts'
 import { checkOptions } from './check-options.ts'
 import { Consumer } from './consumer/consumer.ts'
+import { CONSUMER_OPTIONS } from './consumer/option-names.ts'
 import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options.ts'
 import { Engine } from './engine/engine.ts'
-import type { ConnectionOptions } from './engine/options.ts'
+import type { ConnectionOptions, EngineOptions } from './engine/options.ts'
 import { KafkaError } from './errors.ts'
 import { type ConsumerHealth, type Health, HealthCheck, type HealthOptions } from './health.ts'
-import type { LevelLogger } from './logger.ts'
+import { isLevelLogger, type LevelLogger } from './logger.ts'
 import type { ClientMetrics } from './metrics.ts'
 import { nodeWorld } from './node-world.ts'
-import { CLIENT_OPTIONS, CONSUMER_OPTIONS, PRODUCER_OPTIONS, SHARE_CONSUMER_OPTIONS } from './option-names.ts'
-import type { ProducerOptions } from './producer/options.ts'
+import { AT_LEAST_ONE } from './option-names.ts'
+import { PRODUCER_OPTIONS, type ProducerOptions } from './producer/options.ts'
 import { Producer } from './producer/producer.ts'
 import { sampleTopic } from './read/sample-topic.ts'
 import { type RegistryOptions, registryConnection } from './registry.ts'
 import { checkSaslOptions, TLS_OPTIONS } from './security-options.ts'
-import { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
+import { SHARE_CONSUMER_OPTIONS, ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
 import type { ClientCertificate } from './tls-callbacks.ts'
 import type { ClientWorld } from './world.ts'
 
@@ -44,6 +53,41 @@ export interface KafkaOptions extends ConnectionOptions {
   readonly logger?: Logger | LevelLogger | LogLevel
   /** @internal The clock, random numbers and network for this client. By default, it uses those of the process. */
   readonly world?: ClientWorld
+}
+
+const { anyOf, arrayOf, knownAs, oneOf, required } = option
+
+const LOGGER: OptionRule = {
+  expected: 'a logger with the methods debug, info, warn and error, or with log, enabled and child',
+  accepts: (value) => option.logger.accepts(value) || isLevelLogger(value),
+}
+
+const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
+  brokers: {
+    ...required(anyOf(arrayOf(option.string), option.function)),
+    expected: "an array such as ['localhost:9092'], or a function that returns one",
+    foreignNames: ['bootstrap*', 'metadata.broker.list'],
+  },
+  registry: knownAs(anyOf(option.url, option.object), 'schema.registry*'),
+  clientId: option.string,
+  tls: knownAs(anyOf(option.boolean, option.object), 'ssl*', 'tls*', 'useSsl', 'useTls', 'secure', 'security.protocol'),
+  clientCertificate: option.function,
+  sasl: knownAs(option.object, 'sasl*', 'auth', 'username', 'password'),
+  logger: knownAs(anyOf(oneOf('debug', 'info', 'warn', 'error'), LOGGER), 'logLevel', 'logCreator'),
+  onConnectionEvent: option.function,
+  tracing: option.boolean,
+  requestTimeoutMs: knownAs(option.number, 'socket.timeout.ms'),
+  connectTimeoutMs: knownAs(option.number, 'connectionTimeout', 'socket.connection.setup.timeout.ms'),
+  connectionsMaxIdleMs: AT_LEAST_ONE,
+  callTimeoutMs: knownAs(option.number, 'retry', 'retries', 'default.api.timeout.ms'),
+  metadataMaxAgeMs: knownAs(option.number, 'topic.metadata.refresh.interval.ms'),
+  missingTopicTimeoutMs: knownAs(option.number, 'topic.metadata.propagation.max.ms'),
+  world: option.internal,
+  authenticate: option.internal,
+  isPlaintext: option.internal,
+  onExchange: option.internal,
+  openChannel: option.internal,
+  retryPolicy: option.internal,
 }
 
 /**

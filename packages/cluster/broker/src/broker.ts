@@ -7,13 +7,22 @@
  * The broker gets all changes of the cluster as metadata images. It applies them in order, one at a time.
  */
 
-import { type Clock, drained, type Logger, type Metrics, Mutex, type Network, type Random } from '@ottla/base'
+import {
+  type Clock,
+  drained,
+  type Logger,
+  type Metrics,
+  Mutex,
+  type Network,
+  type Random,
+  type SecurityContext,
+} from '@ottla/base'
 import { type ControlResources, DEFAULT_CONTROL_RESOURCES } from '@ottla/base/system-topics'
 import type { ActiveController } from '@ottla/controller'
 import type { LogManager } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
-import { PRODUCER_ID_FLOOR, parseProducerIdFloor, type RecordSummarizer, type SecurityContext } from '@ottla/protocol'
+import { PRODUCER_ID_FLOOR, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
 import { AutoTopics } from './cluster/auto-topics.ts'
 import { BrokerPeers } from './cluster/broker-peers.ts'
 import type { MetadataView } from './cluster/metadata-view.ts'

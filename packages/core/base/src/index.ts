@@ -98,6 +98,7 @@ export { assertOptions, type OptionRule, type OptionRules, option, optionsProble
 export { parseProperties } from './properties.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
+export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './record-size.ts'
 export {
   connectRegistry,
   type EncryptedFields,
@@ -120,6 +121,7 @@ export type {
   ScramOptions,
 } from './sasl-options.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
+export type { SecurityContext } from './security-context.ts'
 export { setField } from './set-field.ts'
 export { SortedMap } from './sorted-map.ts'
 export { compareStrings, splitList } from './strings.ts'

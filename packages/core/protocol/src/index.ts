@@ -55,7 +55,7 @@ export { apiInfo, messageTypeByName } from './registry.ts'
 export { decodeReplicaLogEnd, encodeReplicaLogEnd, type ReplicaLogEnd } from './replica-log-end.ts'
 export { DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'
-export { SECURITY_CONTEXT_TAG, type SecurityContext } from './security-context.ts'
+export { SECURITY_CONTEXT_TAG } from './security-context.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'
 export {
   decodeTransactionReport,

@@ -1,16 +1,24 @@
 /** Reads a cluster as a client: its topics with their configs, and their batches. */
 
 import { type Clock, sleep, type Uuid, ZERO_UUID } from '@ottla/base'
-import { topicPolicy } from '@ottla/base/system-topics'
-import { type ConfigEntry, type Kafka, partial, type TopicPartition } from '@ottla/client'
-import { anyBroker, fetchBatches } from '@ottla/client/internal'
+import { GROUP_TOPIC, topicPolicy } from '@ottla/base/system-topics'
+import {
+  type ConfigEntry,
+  type ConsumerRecord,
+  type Kafka,
+  KafkaError,
+  type OffsetRange,
+  partial,
+  type TopicPartition,
+} from '@ottla/client'
+import { anyBroker, committedRecords, fetchBatches } from '@ottla/client/internal'
 import { wholeBatches } from '@ottla/platform'
 import { batchNextOffset, ErrorCode, isCrcValid, MetadataRequestType } from '@ottla/protocol'
 import { hasCode } from './archive.ts'
 import { BackupError, type TopicSettings } from './format.ts'
 import { batchesOf, partitionName } from './work.ts'
 
-export const READ_OPTIONS = { totalTimeoutMs: 60_000 }
+const READ_OPTIONS = { totalTimeoutMs: 60_000 }
 const FIRST_METADATA_VERSION_WITH_ID_LOOKUP = 12
 const FETCH_BYTES = 4 << 20
 const MAX_EMPTY_FETCHES = 300
@@ -137,4 +145,32 @@ function verifyBatches(at: TopicPartition, bytes: Buffer): Buffer[] {
   } catch (error) {
     throw new BackupError(`partition ${partitionName(at)}: ${(error as Error).message}. --exclude leaves a topic out`)
   }
+}
+
+export async function canReadOffsetsLog(kafka: Kafka): Promise<boolean> {
+  const topic = (await kafka.admin().topics.list({ internal: true })).find(({ name }) => name === GROUP_TOPIC)
+  if (topic === undefined) return false
+  const partition = topic.partitions.find(({ leader }) => leader >= 0)?.index ?? 0
+  try {
+    await fetchBatches(kafka.engine, { topic: GROUP_TOPIC, partition }, 0, 1)
+    return true
+  } catch (error) {
+    if (hasCode(error, 'OFFSET_OUT_OF_RANGE') || isUnavailable(error)) return true
+    if (hasCode(error, 'TOPIC_AUTHORIZATION_FAILED')) return false
+    throw error
+  }
+}
+
+/** Yields the committed records of a range. Throws a KafkaError if an open transaction blocks it for a minute. */
+export function readCommitted(
+  kafka: Kafka,
+  range: OffsetRange,
+  decoding: { readonly skipsOversized?: boolean } = {},
+): AsyncGenerator<ConsumerRecord[]> {
+  return committedRecords(kafka.engine, range, READ_OPTIONS, decoding)
+}
+
+/** True if the client gave up on a partition or coordinator that is offline or was deleted. */
+export function isUnavailable(error: unknown): error is KafkaError {
+  return error instanceof KafkaError && (error.retriable || /^(UNKNOWN_TOPIC_|REQUEST_TIMED_OUT)/.test(error.code))
 }

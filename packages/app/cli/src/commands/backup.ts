@@ -1,4 +1,5 @@
 /** `ottla backup`: backs up a cluster to a bucket or directory, and restores it. */
+
 import {
   BackupError,
   cancelRestore,
@@ -15,8 +16,8 @@ import {
   verifyBackup,
 } from '@ottla/backup'
 import { type ObjectStore, ObjectStoreError, parseDuration, parseSize } from '@ottla/base'
-import { nodeWorld } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
+import { NodeClock, nodeCryptography } from '@ottla/io-node'
 import { checkObjectStore, hasConditionalWrites, openObjectStore } from '@ottla/object-store'
 import { personOf } from '@ottla/schema'
 import type { Command } from 'commander'
@@ -113,7 +114,7 @@ export function backup(command: Command): void {
 
   withOutput(withUrl('list', 'lists backup runs').alias('ls')).action(
     async (url: string, { output }: OutputOptions) => {
-      printRows(await withStore(url, false, (store) => listBackup(store, nodeWorld({}).clock)), output, {
+      printRows(await withStore(url, false, (store) => listBackup(store, new NodeClock())), output, {
         RUN: (row) => row.run,
         TIME: (row) => iso(row.atMs),
         TOPICS: (row) => row.topics,
@@ -183,7 +184,7 @@ async function restore(url: string, options: RestoreOptions): Promise<void> {
 
 async function verify(url: string, { throttle }: { throttle?: number }): Promise<void> {
   const { runs, problems } = await withStore(url, false, (store, observer) =>
-    verifyBackup(store, nodeWorld({}).clock, { bytesPerSecond: throttle, ...observer }),
+    verifyBackup(store, new NodeClock(), { bytesPerSecond: throttle, ...observer }),
   )
   for (const problem of problems) note(problem)
   if (problems.length > 0) {
@@ -214,7 +215,7 @@ async function prune(
     return confirmChange('Earlier times can no longer be restored', options)
   }
   const { runs, objects } = await withStore(url, !dryRun, (store, observer) =>
-    pruneBackup(store, nodeWorld({}).clock, {
+    pruneBackup(store, new NodeClock(), {
       keepLast,
       keepWithinMs,
       verify: options.verify,
@@ -243,7 +244,9 @@ function addKeyCommands(withUrl: (name: string, description: string) => Command)
   withOutput(withUrl('keys', 'lists encryption keys without revealing key material'))
     .option('--person <id>', "list only this person's keys")
     .action(async (url: string, { person, output }: OutputOptions & { person?: string }) => {
-      const keys = await withStore(url, false, (store) => listBackupKeys(store, nodeWorld({})))
+      const keys = await withStore(url, false, (store) =>
+        listBackupKeys(store, { clock: new NodeClock(), cryptography: nodeCryptography }),
+      )
       const hash = person === undefined ? undefined : personOf(person)
       printRows(
         keys.filter(({ name }) => hash === undefined || name['person'] === hash),
@@ -258,7 +261,7 @@ function addKeyCommands(withUrl: (name: string, description: string) => Command)
     .option('-y, --yes', 'do not ask for confirmation')
     .action((url: string, fingerprints: string[], options: ConfirmOptions) =>
       withStore(url, options.dryRun !== true, async (store) => {
-        const world = nodeWorld({})
+        const world = { clock: new NodeClock(), cryptography: nodeCryptography }
         const keys = (await listBackupKeys(store, world)).filter((key) => fingerprints.includes(key.fingerprint))
         note(table(keys, KEY_COLUMNS))
         if (

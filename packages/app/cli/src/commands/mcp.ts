@@ -1,7 +1,6 @@
 /** `ottla mcp`: an MCP server for any Kafka cluster. */
 import { MetricRegistry } from '@ottla/base'
 import { Kafka } from '@ottla/client'
-import { fetchControlResources } from '@ottla/client/internal'
 import { Console, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
 import { hasCredentials, ServiceLogin } from '@ottla/host/login'
@@ -106,7 +105,7 @@ async function serve(options: Options): Promise<void> {
     console: webConsole,
     sql: (text, call) => selectedRows(kafka, new RegistryClient(registry!), options, text, call),
     hasTags,
-    controlResources: () => fetchControlResources(kafka.engine),
+    controlResources: () => kafka.admin().cluster.controlResources(),
     version: VERSION,
     allowWrites: options.allowWrites === true,
     maxResultBytes,

@@ -1,4 +1,5 @@
-import { option, type Uuid } from '@ottla/base'
+import { option, type SecurityContext, type Uuid } from '@ottla/base'
+import type { ControlResources } from '@ottla/base/system-topics'
 import {
   ACCEPT_LOSS_TAG,
   AddRaftVoterRequestType,
@@ -22,9 +23,11 @@ import {
 } from '@ottla/protocol'
 import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
+import { throwIfAborted } from '../engine/deadline.ts'
 import { anyBroker, broker, controller, type Destination } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { BrokerInfo } from '../engine/metadata.ts'
+import { fetchControlResources, fetchSecurityContext } from '../engine/security-context.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, type OneOrMany, toArray } from './partial.ts'
@@ -132,6 +135,26 @@ export class Cluster {
       .map(({ brokerId: id, host, port, rack, isFenced }) => ({ id, host, port, rack, isFenced }))
       .sort((a, b) => a.id - b.id)
     return { clusterId, controllerId, brokers }
+  }
+
+  /** Returns this client's principal and the broker's static security settings, or null if the broker is not Ottla. */
+  async securityContext(options: AdminCallOptions = {}): Promise<SecurityContext | null> {
+    checkOptions('`cluster.securityContext`', options, CALL_OPTIONS)
+    return await fetchSecurityContext(this.#engine, options)
+  }
+
+  /**
+   * Returns the custom names of the topics and groups that hold the state of services, such as the Schema Registry.
+   * Tools that act for other users should refuse them. Cached for a minute, and empty for Apache Kafka.
+   */
+  async controlResources(options: AdminCallOptions = {}): Promise<ControlResources> {
+    checkOptions('`cluster.controlResources`', options, CALL_OPTIONS)
+    const { totalTimeoutMs, signal } = options
+    throwIfAborted(signal)
+    // Callers share one request, so the options end only this caller's wait.
+    const shared = fetchControlResources(this.#engine)
+    if (totalTimeoutMs === undefined && signal === undefined) return await shared
+    return await this.#engine.deadline(totalTimeoutMs, signal).within(shared)
   }
 
   /** Brokers before 2.8 do not have DescribeCluster. */

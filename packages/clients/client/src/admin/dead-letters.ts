@@ -4,12 +4,13 @@ import { checkOptions } from '../check-options.ts'
 import { isDeadLetterTopic, kindOf } from '../dead-letters/headers.ts'
 import { Ledger } from '../dead-letters/ledger.ts'
 import { beginsWithDeadLetter } from '../dead-letters/peek.ts'
-import { currentRanges, type DeadLetter, type LetterSource, readDeadLetters } from '../dead-letters/read.ts'
+import { type DeadLetter, type LetterSource, readDeadLetters } from '../dead-letters/read.ts'
 import { type RedriveOptions, type RedriveResult, redrive } from '../dead-letters/redrive.ts'
 import { RedriveWriter } from '../dead-letters/writer.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { Groups } from './groups.ts'
+import { Offsets } from './offsets.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, partial } from './partial.ts'
 import { Topics } from './topics.ts'
@@ -60,7 +61,7 @@ export class DeadLetters {
     const found = new Set(all.filter(isDeadLetterTopic))
     const probe = async (name: string): Promise<void> => {
       try {
-        const range = (await currentRanges(this.#engine, name, options)).find(({ from, to }) => from < to)
+        const range = (await new Offsets(this.#engine).ranges(name, options)).find(({ from, to }) => from < to)
         if (range !== undefined && (await beginsWithDeadLetter(this.#engine, range, range.from, options))) {
           found.add(name)
         }
@@ -83,7 +84,7 @@ export class DeadLetters {
     checkOptions('`deadLetters.read`', options, { ...CALL_OPTIONS, source: option.internal })
     const { source, ...call } = options
     const ledger = await this.#ledgerOf(topic, call)
-    for (const range of await currentRanges(this.#engine, topic, call)) {
+    for (const range of await new Offsets(this.#engine).ranges(topic, call)) {
       for await (const letters of source?.(range) ?? readDeadLetters(this.#engine, range, call)) {
         for (const letter of letters) yield { ...letter, isRedriven: ledger.has(letter) }
       }
@@ -138,7 +139,7 @@ export class DeadLetters {
   ): Promise<void> {
     checkOptions('`deadLetters.markRedriven`', options, CALL_OPTIONS)
     const ledger = await this.#ledgerOf(topic, options)
-    const present = await currentRanges(this.#engine, topic, options)
+    const present = await new Offsets(this.#engine).ranges(topic, options)
     if (!present.some((one) => one.partition === partition && one.from <= offset && offset < one.to)) {
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `"${topic}" has no record ${partition}:${offset}`, { topic })
     }

@@ -41,6 +41,11 @@ export interface PlannedOffset extends TopicPartition {
 /** The target of a reset: a position in the partition, an offset, or a number of records forward or back (negative). */
 export type ResetTarget = { readonly to: OffsetPosition } | { readonly offset: number } | { readonly shift: number }
 
+export interface GroupOffsetsOptions extends AdminCallOptions {
+  /** Saves the request that finds the type of the group. With `true`, `commit` creates a missing share group. */
+  readonly isShareGroup?: boolean
+}
+
 /** `admin.groups`: consumer groups, share groups and streams groups, with their offsets and lag. */
 export class Groups {
   readonly #engine: Engine
@@ -90,10 +95,11 @@ export class Groups {
    * Returns the committed offsets of a group, only for partitions that have one. For a share group, these are the
    * offsets of the first unfinished records. Throws a KafkaError, for example GROUP_AUTHORIZATION_FAILED.
    */
-  async committed(groupId: string, options: AdminCallOptions = {}): Promise<CommittedOffset[]> {
-    checkOptions('`groups.committed`', options, CALL_OPTIONS)
-    const isShared = await this.#isShareGroup(groupId, options)
-    return await (isShared ? shareOffsets : committedOffsets)(this.#engine, groupId, options)
+  async committed(groupId: string, options: GroupOffsetsOptions = {}): Promise<CommittedOffset[]> {
+    checkOptions('`groups.committed`', options, { ...CALL_OPTIONS, isShareGroup: option.boolean })
+    const { isShareGroup, ...call } = options
+    const isShared = isShareGroup ?? (await this.#isShareGroup(groupId, call))
+    return await (isShared ? shareOffsets : committedOffsets)(this.#engine, groupId, call)
   }
 
   /**
@@ -149,11 +155,12 @@ export class Groups {
   async commit(
     groupId: string,
     offsets: OneOrMany<TopicPartition & { readonly offset: number; readonly metadata?: string }>,
-    options: AdminCallOptions = {},
+    options: GroupOffsetsOptions = {},
   ): Promise<TopicPartition[]> {
-    checkOptions('`groups.commit`', options, CALL_OPTIONS)
-    const isShared = await this.#isShareGroup(groupId, options)
-    return await (isShared ? setShareOffsets : commitOffsets)(this.#engine, groupId, toArray(offsets), options)
+    checkOptions('`groups.commit`', options, { ...CALL_OPTIONS, isShareGroup: option.boolean })
+    const { isShareGroup, ...call } = options
+    const isShared = isShareGroup ?? (await this.#isShareGroup(groupId, call))
+    return await (isShared ? setShareOffsets : commitOffsets)(this.#engine, groupId, toArray(offsets), call)
   }
 
   /**

@@ -1,8 +1,9 @@
-import { option } from '@ottla/base'
+import { type LogPosition, option } from '@ottla/base'
 import { ErrorCode, ListOffsetsRequestType } from '@ottla/protocol'
 import { checkOptions } from '../check-options.ts'
 import { callLeaders, type TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
+import { findTruncation } from '../engine/truncation.ts'
 import { KafkaError } from '../errors.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
@@ -33,6 +34,12 @@ export interface PartitionOffset extends TopicPartition {
    * and `end`.
    */
   readonly timestamp: number | null
+}
+
+/** The offsets from `from` (inclusive) to `to` (exclusive). */
+export interface OffsetRange extends TopicPartition {
+  readonly from: number
+  readonly to: number
 }
 
 export interface ListOffsetsOptions extends AdminCallOptions {
@@ -79,6 +86,36 @@ export class Offsets {
       outcomes.add({ topic, partition, offset: result.offset, timestamp })
     }
     return outcomes.settle()
+  }
+
+  /**
+   * Returns the offsets that a `read_committed` consumer can read now, for each partition. Pass them to `readRanges`.
+   * Throws like `list`.
+   */
+  async ranges(topic: string, options: AdminCallOptions = {}): Promise<OffsetRange[]> {
+    checkOptions('`offsets.ranges`', options, CALL_OPTIONS)
+    const [starts, ends] = await Promise.all([
+      this.list(topic, 'start', options),
+      this.list(topic, 'end', { ...options, isolation: 'committed' }),
+    ])
+    return ends.map(({ partition, offset: to }) => {
+      const from = starts.find((start) => start.partition === partition)!.offset
+      return { topic, partition, from, to }
+    })
+  }
+
+  /**
+   * Checks whether the log was truncated below a position that you stored outside Kafka (KIP-320). `leaderEpoch` is the
+   * epoch of the record before `offset`. With `isObservedEpoch`, it may be any later epoch in which the position was
+   * valid. Resolves to the offset at which the log diverges, or null if no truncation is detectable.
+   */
+  async findTruncation(
+    topic: string,
+    position: Pick<LogPosition, 'partition' | 'offset' | 'leaderEpoch'>,
+    options: AdminCallOptions & { readonly isObservedEpoch?: boolean } = {},
+  ): Promise<number | null> {
+    checkOptions('`offsets.findTruncation`', options, { ...CALL_OPTIONS, isObservedEpoch: option.boolean })
+    return await findTruncation(this.#engine, topic, position, options)
   }
 
   /** @internal The end offsets, each with the leader epoch in which it was observed, or -1. Throws PartialError. */

@@ -6,7 +6,7 @@ import type { Engine } from '../engine/engine.ts'
 import { isOutage, KafkaError, toError } from '../errors.ts'
 import type { ConsumerHealth } from '../health.ts'
 import type { ConsumerMetrics } from '../metrics.ts'
-import { RUN_OPTIONS, TOPICS } from '../option-names.ts'
+import { TOPICS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { AssignedPartition, keyOf } from './assigned-partition.ts'
@@ -17,6 +17,7 @@ import { GroupSession } from './group/group-session.ts'
 import type { ConsumerGroupMetadata } from './group/membership.ts'
 import { groupSettingsOf } from './group/options.ts'
 import { type ConsumerLag, fetchCutoff, hasStaleOffsets, isFetchStalled, lagOf, maxLagOf } from './lag.ts'
+import { RUN_OPTIONS } from './option-names.ts'
 import {
   type ConsumerOptions,
   type FetchSettings,

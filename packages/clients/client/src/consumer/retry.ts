@@ -1,11 +1,10 @@
-import { backoffMs, sleep } from '@ottla/base'
+import { backoffMs, type OptionRules, option, sleep } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import { checkOptions } from '../check-options.ts'
 import { HEADER, redriveTopicOf } from '../dead-letters/headers.ts'
 import type { Engine } from '../engine/engine.ts'
 import { isNonRetriable, KafkaError, toError } from '../errors.ts'
-import { RETRY_OPTIONS } from '../option-names.ts'
 import { Producer } from '../producer/producer.ts'
 import type { DecryptedTopics } from '../tracing/decrypted-topics.ts'
 import type { OpenSpan, Spans } from '../tracing/spans.ts'
@@ -32,6 +31,15 @@ export interface RetryOptions {
 
 const RETRY_MS = 100
 const MAX_RETRY_MS = 5000
+
+const RETRY_OPTIONS: OptionRules<RetryOptions> = {
+  attempts: option.knownAs(option.number, 'retries'),
+  delaysMs: {
+    expected: 'an array of numbers in ms, for example [1000, 60_000]',
+    accepts: (value) => Array.isArray(value) && value.every((ms) => Number.isFinite(ms) && ms >= 0),
+  },
+  deadLetterTopic: { ...option.string, expected: 'the name of a topic' },
+}
 
 /** Moves failed records to retry topics and to the dead letter topic. */
 export class RetryPolicy {

@@ -10,13 +10,14 @@
 import { groupBy, LEDGER_HANDOVER_PREFIX, type LedgerHandover } from '@ottla/base'
 import { type MirrorTopicState, mirrorConfigsOf } from '@ottla/protocol'
 import { Configs } from '../admin/configs.ts'
+import type { OffsetRange } from '../admin/offsets.ts'
 import { type AdminCallOptions, partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
-import { type Range, SMALL_BATCH_LIMITS } from '../read/committed-records.ts'
+import { SMALL_BATCH_LIMITS } from '../read/committed-records.ts'
 import { TopicReader } from '../read/topic-reader.ts'
 import { ledgerTopicOf } from './headers.ts'
 
@@ -90,8 +91,8 @@ export class Ledger {
   }
 
   /** The parts of a range that are not redriven. */
-  waitingIn(range: Range): Range[] {
-    const waiting: Range[] = []
+  waitingIn(range: OffsetRange): OffsetRange[] {
+    const waiting: OffsetRange[] = []
     let { from } = range
     for (const [first, end] of [...(this.#spans.get(range.partition) ?? []), [range.to, range.to] as const]) {
       const to = Math.min(first, range.to)
@@ -111,7 +112,7 @@ export class Ledger {
   }
 
   /** Returns up to 1000 tombstones for entries whose dead letters have been deleted. */
-  tombstones(logRanges: readonly Range[]): ProducerRecord[] {
+  tombstones(logRanges: readonly OffsetRange[]): ProducerRecord[] {
     const starts = new Map(logRanges.map(({ partition, from }) => [partition, from]))
     const old = [...this.#entries].filter(
       ([, entry]) => (this.#validSpans(entry).at(-1)?.[1] ?? Infinity) <= (starts.get(entry.partition) ?? 0),

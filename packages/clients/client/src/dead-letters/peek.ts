@@ -1,4 +1,5 @@
 /** Cheap topic probes. Each decodes at most one small batch. */
+
 import {
   AbortedBatches,
   batchBaseOffset,
@@ -9,11 +10,12 @@ import {
   RecordCursor,
   readHeaders,
 } from '@ottla/protocol'
+import type { OffsetRange } from '../admin/offsets.ts'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
-import { type Range, SMALL_BATCH_LIMITS } from '../read/committed-records.ts'
+import { SMALL_BATCH_LIMITS } from '../read/committed-records.ts'
 import { failureOf } from './headers.ts'
 import type { Ledger } from './ledger.ts'
 
@@ -41,7 +43,7 @@ export async function beginsWithDeadLetter(
 export async function countWaiting(
   engine: Engine,
   ledger: Ledger,
-  range: Range,
+  range: OffsetRange,
   options: AdminCallOptions,
 ): Promise<number> {
   const waiting = ledger.waitingIn(range)

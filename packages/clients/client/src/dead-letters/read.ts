@@ -1,9 +1,9 @@
 /** Reads the committed records of dead letter topics. */
-import { Offsets } from '../admin/offsets.ts'
+import type { OffsetRange } from '../admin/offsets.ts'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import type { Engine } from '../engine/engine.ts'
-import { committedRecords, type Range } from '../read/committed-records.ts'
+import { committedRecords } from '../read/committed-records.ts'
 import { type Failure, failureOf } from './headers.ts'
 
 /** A record of a dead letter topic. `partition` and `offset` are its position in that topic. */
@@ -20,25 +20,12 @@ export interface DeadLetter extends Failure {
 }
 
 /** Yields all committed records of a range, in order, or throws. The console decodes them in another thread. */
-export type LetterSource = (range: Range) => AsyncIterable<readonly DeadLetter[]>
-
-/** The topic's current offset ranges, up to the last stable offset. */
-export async function currentRanges(engine: Engine, topic: string, options: AdminCallOptions): Promise<Range[]> {
-  const offsets = new Offsets(engine)
-  const [starts, ends] = await Promise.all([
-    offsets.list(topic, 'start', options),
-    offsets.list(topic, 'end', { ...options, isolation: 'committed' }),
-  ])
-  return ends.map(({ partition, offset: to }) => {
-    const from = starts.find((one) => one.partition === partition)!.offset
-    return { topic, partition, from, to }
-  })
-}
+export type LetterSource = (range: OffsetRange) => AsyncIterable<readonly DeadLetter[]>
 
 /** Throws CORRUPT_MESSAGE at a batch that cannot be read. */
 export async function* readDeadLetters(
   engine: Engine,
-  range: Range,
+  range: OffsetRange,
   options: AdminCallOptions,
 ): AsyncGenerator<DeadLetter[]> {
   for await (const records of committedRecords(engine, range, options)) yield records.map(toDeadLetter)

@@ -2,16 +2,16 @@
 
 import { sleep } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
+import { type OffsetRange, Offsets } from '../admin/offsets.ts'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import { requireSync } from '../callbacks.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchControlResources } from '../engine/security-context.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
-import type { Range } from '../read/committed-records.ts'
 import { HEADER, redriveTopicOf, withoutFailure } from './headers.ts'
 import type { Ledger, Span } from './ledger.ts'
-import { currentRanges, type DeadLetter, type LetterSource } from './read.ts'
+import type { DeadLetter, LetterSource } from './read.ts'
 import { type Move, RedriveWriter } from './writer.ts'
 
 export interface RedriveOptions extends AdminCallOptions {
@@ -63,7 +63,7 @@ export async function redrive(
     const message = `"${toOriginal}" is a control topic, so dead letters that name it as their origin may be forged`
     throw new KafkaError('INVALID_ARGUMENT', message, { topic: toOriginal })
   }
-  const logRanges = await currentRanges(engine, topic, call)
+  const logRanges = await new Offsets(engine).ranges(topic, call)
   const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
   if (toOriginal !== undefined && (!topics.has(toOriginal) || toOriginal === topic)) {
     const code = toOriginal === topic ? 'INVALID_ARGUMENT' : 'UNKNOWN_TOPIC_OR_PARTITION'
@@ -113,7 +113,7 @@ function sizeOf(letter: DeadLetter): number {
 }
 
 /** Yields each record with the offsets up to the next one, so the spans of all records cover the whole range. */
-async function* withSpans(range: Range, source: LetterSource): AsyncGenerator<readonly [DeadLetter, Span]> {
+async function* withSpans(range: OffsetRange, source: LetterSource): AsyncGenerator<readonly [DeadLetter, Span]> {
   let last: DeadLetter | null = null
   let { from } = range
   for await (const letters of source(range)) {

@@ -2,15 +2,15 @@
  * Writes redriven records and their ledger entry in one transaction. All redrives of a topic have the same
  * transactional id, so only one of them can commit, and a new one aborts what a killed one has left (KIP-98).
  */
+
 import { sleep } from '@ottla/base'
-import { Offsets } from '../admin/offsets.ts'
+import { type OffsetRange, Offsets } from '../admin/offsets.ts'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
 import type { ProducerRecord } from '../producer/record.ts'
 import type { Transaction } from '../producer/transaction.ts'
-import type { Range } from '../read/committed-records.ts'
 import type { Ledger, Span } from './ledger.ts'
 
 /** A dead letter to redrive. */
@@ -38,13 +38,13 @@ const FENCED_ERRORS = new Set([
 export class RedriveWriter {
   readonly #engine: Engine
   readonly #ledger: Ledger
-  readonly #logRanges: readonly Range[]
+  readonly #logRanges: readonly OffsetRange[]
   readonly #options: AdminCallOptions
   #producer: Producer | null = null
   /** The offset after the last entry of this writer. */
   #writtenEndOffset = 0
 
-  constructor(engine: Engine, ledger: Ledger, logRanges: readonly Range[], options: AdminCallOptions) {
+  constructor(engine: Engine, ledger: Ledger, logRanges: readonly OffsetRange[], options: AdminCallOptions) {
     this.#engine = engine
     this.#ledger = ledger
     this.#logRanges = logRanges

@@ -1,21 +1,24 @@
-import { settledWithin } from '@ottla/base'
+import { type SecurityContext, settledWithin } from '@ottla/base'
 import { type ControlResources, DEFAULT_CONTROL_RESOURCES } from '@ottla/base/system-topics'
-import { DescribeClusterRequestType, SECURITY_CONTEXT_TAG, type SecurityContext } from '@ottla/protocol'
+import { DescribeClusterRequestType, SECURITY_CONTEXT_TAG } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 import { anyBroker } from './destination.ts'
-import type { Engine } from './engine.ts'
+import type { CallOptions, Engine } from './engine.ts'
 
 const MAX_AGE_MS = 60_000
 /** After this wait, the previous names are used until the refresh completes. */
 const REFRESH_WAIT_MS = 1000
 
 /** Resolves to null if the broker is not Ottla. Rejects with a KafkaError. */
-export async function fetchSecurityContext(engine: Engine): Promise<SecurityContext | null> {
+export async function fetchSecurityContext(
+  engine: Engine,
+  options: CallOptions<unknown> = {},
+): Promise<SecurityContext | null> {
   const body = DescribeClusterRequestType.create({
     unknownTags: [{ tag: SECURITY_CONTEXT_TAG, data: Buffer.alloc(0) }],
   })
   try {
-    const { unknownTags } = await engine.call(DescribeClusterRequestType, body, anyBroker)
+    const { unknownTags } = await engine.call(DescribeClusterRequestType, body, anyBroker, options)
     const field = unknownTags?.find(({ tag }) => tag === SECURITY_CONTEXT_TAG)
     return field === undefined ? null : (JSON.parse(field.data.toString()) as SecurityContext)
   } catch (error) {

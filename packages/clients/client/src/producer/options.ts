@@ -1,4 +1,6 @@
-import type { CompressionCodec } from '@ottla/protocol'
+import { type OptionRule, type OptionRules, option } from '@ottla/base'
+import { CODEC_NAMES, type CompressionCodec } from '@ottla/protocol'
+import { AUTO_CREATION } from '../option-names.ts'
 import type { CustomPartitioner } from './custom-partitioner.ts'
 
 export interface ProducerOptions {
@@ -60,4 +62,25 @@ export interface ProducerSettings {
   readonly transactionTimeoutMs: number
   readonly allowAutoTopicCreation: boolean
   readonly partitioner: CustomPartitioner | null
+}
+
+export const COMPRESSION: OptionRule = option.knownAs(
+  option.oneOf(...CODEC_NAMES),
+  'compression.type',
+  'compression.codec',
+)
+
+export const PRODUCER_OPTIONS: OptionRules<ProducerOptions> = {
+  acks: option.knownAs(option.oneOf('all', 1, 0), 'request.required.acks'),
+  idempotent: option.knownAs(option.boolean, 'enable.idempotence'),
+  compression: COMPRESSION,
+  lingerMs: option.knownAs(option.number, 'queue.buffering.max.ms'),
+  batchBytes: option.knownAs(option.number, 'batch.size'),
+  bufferBytes: option.knownAs(option.number, 'buffer.memory', 'queue.buffering.max.kbytes'),
+  deliveryTimeoutMs: option.knownAs(option.number, 'retry', 'retries', 'message.timeout.ms'),
+  transactionalId: option.string,
+  transactionTimeoutMs: option.number,
+  allowAutoTopicCreation: AUTO_CREATION,
+  partitioner: option.knownAs(option.function, 'createPartitioner', 'partitioner.class'),
+  traced: option.internal,
 }

@@ -1,5 +1,6 @@
+import { type OptionRules, option } from '@ottla/base'
 import type { Encoded } from '../topic.ts'
-import type { CompressionName } from './options.ts'
+import { COMPRESSION, type CompressionName } from './options.ts'
 
 /** A record to send. */
 export interface ProducerRecord<K = Encoded, V = Encoded> {
@@ -25,3 +26,5 @@ export interface SendOptions extends RecordOptions {
   /** When this signal aborts, the call rejects. The record may still be stored. */
   readonly signal?: AbortSignal
 }
+
+export const SEND_OPTIONS: OptionRules<SendOptions> = { compression: COMPRESSION, signal: option.signal }

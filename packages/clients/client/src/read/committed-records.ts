@@ -2,21 +2,14 @@
 
 import { LoopBudget, sleep } from '@ottla/base'
 import { type BatchLimits, nextBatch } from '@ottla/protocol'
-import { Offsets } from '../admin/offsets.ts'
+import { type OffsetRange, Offsets } from '../admin/offsets.ts'
 import type { AdminCallOptions } from '../admin/partial.ts'
 import { BatchReader } from '../consumer/batch-reader.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
-import type { TopicPartition } from '../engine/call-leaders.ts'
 import { throwIfAborted } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { type FetchedBatches, fetchBatches } from '../engine/fetch-batches.ts'
 import { KafkaError } from '../errors.ts'
-
-/** The offsets from `from` (inclusive) to `to` (exclusive). */
-export interface Range extends TopicPartition {
-  readonly from: number
-  readonly to: number
-}
 
 /** Bounds the time for which one hostile batch can block the console. */
 export const SMALL_BATCH_LIMITS: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
@@ -28,7 +21,7 @@ const RECORDS_PER_YIELD = 500
 /** Resolves to at least one batch from the start of the range, or to the offset for the next attempt. */
 export async function committedAt(
   engine: Engine,
-  range: Range,
+  range: OffsetRange,
   options: AdminCallOptions & { readonly lane?: string },
   throttle: (fetch: () => Promise<FetchedBatches>) => Promise<FetchedBatches> = (fetch) => fetch(),
 ): Promise<FetchedBatches | number> {
@@ -54,7 +47,7 @@ export async function committedAt(
 /** Repeats `committedAt` until it makes progress. */
 async function nextCommitted(
   engine: Engine,
-  range: Range,
+  range: OffsetRange,
   options: AdminCallOptions,
 ): Promise<FetchedBatches | number> {
   const { topic, partition, from } = range
@@ -73,7 +66,7 @@ async function nextCommitted(
  */
 export async function* committedRecords(
   engine: Engine,
-  range: Range,
+  range: OffsetRange,
   options: AdminCallOptions,
   decoding: { readonly batchLimits?: BatchLimits | undefined; readonly skipsOversized?: boolean } = {},
 ): AsyncGenerator<ConsumerRecord[]> {

@@ -46,6 +46,11 @@ export interface FlowControl {
 /**
  * Reads parts of partitions without a group. Calls `each` with records of one partition at a time, in order. To stop,
  * `each` resolves to a record. Resolves when all ranges are read, when `each` stops, or when the signal aborts.
+ *
+ *     await readRanges(kafka, await kafka.admin().offsets.ranges('orders'), async (records) => {
+ *       console.log(records.length)
+ *       return null
+ *     })
  */
 export async function readRanges(
   kafka: Kafka,

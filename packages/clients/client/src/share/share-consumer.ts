@@ -1,4 +1,13 @@
-import { addToGroup, backoffMs, Mutex, option, readFailureCause, settledWithin, sleep } from '@ottla/base'
+import {
+  addToGroup,
+  backoffMs,
+  Mutex,
+  type OptionRules,
+  option,
+  readFailureCause,
+  settledWithin,
+  sleep,
+} from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
 import { deserialize, OUTAGE_BACKOFF_MS } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
@@ -7,7 +16,7 @@ import type { Engine } from '../engine/engine.ts'
 import { isNonRetriable, KafkaError } from '../errors.ts'
 import type { ConsumerHealth } from '../health.ts'
 import type { ShareConsumerMetrics } from '../metrics.ts'
-import { SHARE_RUN_OPTIONS, TOPICS } from '../option-names.ts'
+import { CONCURRENCY, EACH_RECORD, TOPICS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { Acknowledge } from './acquired.ts'
@@ -56,6 +65,18 @@ export interface ShareRunOptions<R> {
   readonly eachRecord: (record: SharedRecord<R>) => Promise<AcknowledgeType | void> | AcknowledgeType | void
   /** The maximum number of concurrent calls. Default 1. */
   readonly concurrency?: number
+}
+
+export const SHARE_CONSUMER_OPTIONS: OptionRules<ShareConsumerOptions> = {
+  groupId: option.required(option.string),
+  topics: option.required(TOPICS),
+  maxRecords: option.knownAs(option.number, 'max.poll.records'),
+  maxPollIntervalMs: option.number,
+}
+
+const SHARE_RUN_OPTIONS: OptionRules<ShareRunOptions<never>> = {
+  eachRecord: option.required(EACH_RECORD),
+  concurrency: CONCURRENCY,
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Compares a compacted partition by key, because each cluster compacts on its own schedule. */
-import type { ConsumerRecord, Kafka } from '@ottla/client'
-import { committedRecords, type Range } from '@ottla/client/internal'
+import type { ConsumerRecord, Kafka, OffsetRange } from '@ottla/client'
+import { committedRecords } from '@ottla/client/internal'
 
 export interface Difference {
   readonly offset: number
@@ -18,7 +18,7 @@ const REASONS = {
 } as const
 
 /** Only one side may have a value if a later record has the same key. Returns the first value without such a record. */
-export async function compareKeys(clients: Clients, range: Range): Promise<Difference | null> {
+export async function compareKeys(clients: Clients, range: OffsetRange): Promise<Difference | null> {
   const endOf = async (side: Side, isolation: 'committed' | 'uncommitted' = 'committed'): Promise<number> =>
     (await clients[side].admin().offsets.list(range, 'end', { isolation }))[0]!.offset
   const [mirrorStable, sourceStable] = [await endOf('mirror'), await endOf('source')]
@@ -56,7 +56,7 @@ export async function compareKeys(clients: Clients, range: Range): Promise<Diffe
 }
 
 /** Joins the committed records of both sides by offset. */
-async function* pairsOf(clients: Clients, range: Range): AsyncGenerator<Partial<Record<Side, ConsumerRecord>>> {
+async function* pairsOf(clients: Clients, range: OffsetRange): AsyncGenerator<Partial<Record<Side, ConsumerRecord>>> {
   const mirrored = recordsOf(clients.mirror, range)
   let next = await mirrored.next()
   for await (const source of recordsOf(clients.source, range)) {
@@ -71,7 +71,7 @@ async function* pairsOf(clients: Clients, range: Range): AsyncGenerator<Partial<
   for (; !next.done; next = await mirrored.next()) yield { mirror: next.value }
 }
 
-async function* recordsOf(kafka: Kafka, range: Range): AsyncGenerator<ConsumerRecord> {
+async function* recordsOf(kafka: Kafka, range: OffsetRange): AsyncGenerator<ConsumerRecord> {
   for await (const records of committedRecords(kafka.engine, range, {})) yield* records
 }
 

@@ -1,17 +1,9 @@
 /** The state of the old source that refers to the records that a failback removes. */
 
 import { ledgerHandoverRecord, randomUuid } from '@ottla/base'
-import { type CommittedOffset, type Kafka, partial, type TopicPartition } from '@ottla/client'
+import { type CommittedOffset, type Kafka, type OffsetRange, partial, type TopicPartition } from '@ottla/client'
 import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
-import {
-  commitOffsets,
-  fetchBatches,
-  isLedger,
-  partitionName,
-  type Range,
-  setShareOffsets,
-  transactionCoordinator,
-} from '@ottla/client/internal'
+import { fetchBatches, isLedger, partitionName, transactionCoordinator } from '@ottla/client/internal'
 import {
   AclOperation,
   batchBaseOffset,
@@ -39,7 +31,7 @@ export interface GroupRewind {
 /** Finds the groups that would skip the records that replace the `removed` ones. */
 export async function planGroupRewinds(
   old: Kafka,
-  removed: readonly Range[],
+  removed: readonly OffsetRange[],
   truncations: Truncations,
 ): Promise<GroupRewind[]> {
   if (removed.length === 0) return []
@@ -64,7 +56,7 @@ export async function planGroupRewinds(
 
 export async function rewindGroups(old: Kafka, rewinds: readonly GroupRewind[]): Promise<void> {
   for (const { groupId, isShareGroup, offsets } of rewinds) {
-    await (isShareGroup ? setShareOffsets : commitOffsets)(old.engine, groupId, offsets, {})
+    await old.admin().groups.commit(groupId, offsets, { isShareGroup })
   }
 }
 
@@ -80,7 +72,11 @@ export async function openTransactions(old: Kafka, topics: Truncations): Promise
 }
 
 /** Brokers silently omit the groups and transactions that the caller may not describe, so a failback misses them. */
-export async function describeUnchecked(old: Kafka, removed: readonly Range[], topics: Truncations): Promise<string[]> {
+export async function describeUnchecked(
+  old: Kafka,
+  removed: readonly OffsetRange[],
+  topics: Truncations,
+): Promise<string[]> {
   const lines: string[] = []
   if (removed.length > 0 && (await isAllowedOnCluster(old, AclOperation.DESCRIBE)) === false) {
     lines.push(
@@ -114,8 +110,12 @@ export async function fenceProducers(old: Kafka, transactionalIds: readonly stri
  * Finds the copied batches of the transactions that the failover aborted. Their commits may be among the `removed`
  * offsets, in which case the failback loses these records too.
  */
-export async function findAbortedBatches(current: Kafka, old: Kafka, removed: readonly Range[]): Promise<Range[]> {
-  const batches: Range[] = []
+export async function findAbortedBatches(
+  current: Kafka,
+  old: Kafka,
+  removed: readonly OffsetRange[],
+): Promise<OffsetRange[]> {
+  const batches: OffsetRange[] = []
   for (const { topic, partition, from: stoppedAt } of removed) {
     const at = { topic, partition }
     const offsetOf = async (kafka: Kafka, position: 'start' | 'end'): Promise<number> =>

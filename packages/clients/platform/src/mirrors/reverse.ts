@@ -2,8 +2,7 @@
 
 import { ZERO_UUID } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
-import { type Admin, type Kafka, KafkaError, partial } from '@ottla/client'
-import type { Range } from '@ottla/client/internal'
+import { type Admin, type Kafka, KafkaError, type OffsetRange, partial } from '@ottla/client'
 import type { MirrorTopicState } from '@ottla/protocol'
 import { Mirrors } from './mirrors.ts'
 import {
@@ -21,9 +20,9 @@ import type { MirrorSettings } from './status.ts'
 
 export interface ReversePlan {
   /** The records that only the old source has. It removes them when its mirror is resumed. */
-  readonly extra: readonly Range[]
+  readonly extra: readonly OffsetRange[]
   /** The batches that the failover has aborted, and that the old source may have committed. */
-  readonly aborted: readonly Range[]
+  readonly aborted: readonly OffsetRange[]
   readonly groups: readonly GroupRewind[]
   readonly acls: AclPlan
   /** The transactional ids whose open transactions are aborted. */

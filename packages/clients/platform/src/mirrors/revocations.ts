@@ -2,7 +2,6 @@
 
 import { forEachConcurrently } from '@ottla/base'
 import { type Acl, type Kafka, KafkaError } from '@ottla/client'
-import { fetchControlResources } from '@ottla/client/internal'
 import { type ControlResources, WILDCARD } from '@ottla/protocol'
 import { aclCoverage, aclKey, aclsByKey, aclText, isGrant, parseAclReportEntry } from './acl-sets.ts'
 import { MirrorReports } from './reports.ts'
@@ -59,7 +58,7 @@ export async function planAclRevocations(
   const reports = new MirrorReports(current)
   await reports.catchUp()
   const entries = [...(reports.ofLink(linkId)?.acls ?? []), ...reports.sharedGrants(linkId)]
-  const control = await fetchControlResources(old.engine)
+  const control = await old.admin().cluster.controlResources()
   const shared = await onMirroredResources(old, entries.flatMap(parseAclReportEntry).filter(isGrant), mirroredTopics)
   const { revoked, conflicts } = findRevocations(shared, { active, standby }, control)
   const groups = new Set((await current.admin().groups.list()).map(({ groupId }) => groupId))

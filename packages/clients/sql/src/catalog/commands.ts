@@ -2,7 +2,6 @@
 
 import { crc32c } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
-import { fetchControlResources } from '@ottla/client/internal'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { writerFor } from '../formats/writer.ts'
 import { DIALECT } from '../functions/legacy.ts'
@@ -296,7 +295,7 @@ export async function requireWritable(
 
 /** Services act on the records of a control topic with their own permissions. Rejects with SqlError. */
 export async function refuseControlTopic(topic: string, { kafka }: Pick<Environment, 'kafka'>): Promise<void> {
-  if (isControlTopic(topic, await fetchControlResources(kafka.engine))) {
+  if (isControlTopic(topic, await kafka.admin().cluster.controlResources())) {
     throw new SqlError(`${topic} is a control topic, which SQL cannot change`)
   }
 }

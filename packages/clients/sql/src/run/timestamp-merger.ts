@@ -1,5 +1,5 @@
+import { RECORD_OVERHEAD_BYTES, sizeOfRecords } from '@ottla/base'
 import type { ConsumerRecord, PartitionRange, TopicPartition } from '@ottla/client'
-import { RECORD_OVERHEAD_BYTES, sizeOfRecords } from '@ottla/client/internal'
 
 /** Beyond these limits, only the partitions that the merge is waiting for are read. */
 const PAUSE_RECORDS = 100_000

@@ -1,6 +1,5 @@
 import { sleep } from '@ottla/base'
 import { type Kafka, KafkaError, type PartitionOffset, type TopicPartition } from '@ottla/client'
-import { committedOffsets } from '@ottla/client/internal'
 import { combineWatermarks, type Lineage } from '../watermarks/lineage.ts'
 import { committedPartitionTime, watermarkKey } from '../watermarks/task-watermarks.ts'
 import { decodeMetadata } from './offset-metadata.ts'
@@ -57,7 +56,7 @@ export class GroupProgress {
   }
 
   async commits(signal: AbortSignal): Promise<Commits> {
-    const committed = await committedOffsets(this.#kafka.engine, this.#applicationId, { signal })
+    const committed = await this.#kafka.admin().groups.committed(this.#applicationId, { signal, isShareGroup: false })
     const byPartition = new Map(
       committed.map((one) => {
         const metadata = decodeMetadata([one])

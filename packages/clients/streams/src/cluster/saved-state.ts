@@ -1,6 +1,5 @@
 import type { LogPosition } from '@ottla/base'
 import type { Kafka, RecordMetadata } from '@ottla/client'
-import { findTruncation } from '@ottla/client/internal'
 import type { StateDir, StateTable, TableCheckpoint } from '@ottla/streams-state'
 import { StreamsError } from '../errors.ts'
 import type { Task } from '../runtime/task.ts'
@@ -80,7 +79,7 @@ export class SavedState {
     const isInRange = isSame && checkpoint.offset >= from && checkpoint.offset <= to
     if (isInRange && (checkpoint.offset === to || clock.now() - checkpoint.savedAt < MAX_CHECKPOINT_AGE_MS)) {
       const position = { partition, ...checkpoint }
-      if ((await findTruncation(this.#kafka.engine, topic, position, { isObservedEpoch: true })) === null) {
+      if ((await this.#kafka.admin().offsets.findTruncation(topic, position, { isObservedEpoch: true })) === null) {
         return checkpoint.offset
       }
     }

@@ -1,6 +1,5 @@
 import type { Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { findTruncation } from '@ottla/client/internal'
 import type { Task } from '../runtime/task.ts'
 import { follow, type RestoreOptions, restore } from './restore.ts'
 import type { ChangelogPosition } from './saved-state.ts'
@@ -50,13 +49,15 @@ class StandbyTask {
   }
 
   /** A standby may have been stopped before it noticed that a changelog was truncated or recreated. */
-  async matchesChangelogs({ engine }: Kafka): Promise<boolean> {
+  async matchesChangelogs(kafka: Kafka): Promise<boolean> {
+    const { engine } = kafka
     if (this.hasFailed || this.offsets === null) return false
     await engine.refresh([...this.offsets.keys()])
     for (const [topic, next] of this.offsets) {
       if (engine.metadata.topic(topic)?.id !== this.#topicIds.get(topic)) return false
       const position = { ...next, partition: this.task.partition }
-      if ((await findTruncation(engine, topic, position, { isObservedEpoch: true })) !== null) return false
+      if ((await kafka.admin().offsets.findTruncation(topic, position, { isObservedEpoch: true })) !== null)
+        return false
     }
     return true
   }

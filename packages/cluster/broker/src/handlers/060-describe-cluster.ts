@@ -8,6 +8,8 @@
  * - v2: on request, the response also lists fenced brokers.
  * - Only in Ottla: a request with `SECURITY_CONTEXT_TAG` also gets its principal and the names of control resources.
  */
+
+import type { SecurityContext } from '@ottla/base'
 import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'
 import {
   createDescribeClusterResponse,
@@ -18,7 +20,6 @@ import {
   DescribeClusterResponseType,
   ErrorCode,
   SECURITY_CONTEXT_TAG,
-  type SecurityContext,
 } from '@ottla/protocol'
 import { addressOf } from '../cluster/leader-endpoint.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'

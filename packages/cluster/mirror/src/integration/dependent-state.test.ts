@@ -1,5 +1,5 @@
 import type { Kafka } from '@ottla/client'
-import { setShareOffsets, TopicReader } from '@ottla/client/internal'
+import { TopicReader } from '@ottla/client/internal'
 import { comparePartition, Mirrors, planReverse, TopicLog } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { TwoClusters } from './mirror.test-support.ts'
@@ -65,7 +65,7 @@ it('a failback rewinds the groups that have read removed records, once they have
   const { groups } = two.a.admin()
   await diverge(two)
   await two.run(groups.commit('slow', { ...ORDERS, offset: 1 }))
-  await two.run(setShareOffsets(two.a.engine, 'queue', [{ ...ORDERS, offset: 3 }], {}))
+  await two.run(two.a.admin().groups.commit('queue', [{ ...ORDERS, offset: 3 }], { isShareGroup: true }))
   const consumer = two.a.consumer({ groupId: 'archive', topics: ['orders'], autoOffsetReset: 'earliest' })
   void consumer.run({ eachRecord: () => {} })
   await two.source.clock.runFor(10_000)
@@ -143,7 +143,7 @@ it('a failback keeps the group configs that were left behind, and removes those 
     await two.run(kafka.admin().configs.change(group, change))
     await two.source.clock.runFor(5000)
   }
-  await two.run(setShareOffsets(two.a.engine, 'workers', [{ ...ORDERS, offset: 0 }], {}))
+  await two.run(two.a.admin().groups.commit('workers', [{ ...ORDERS, offset: 0 }], { isShareGroup: true }))
   await configure(two.a, {
     set: { 'errors.deadletterqueue.topic.name': 'dlq.private', 'share.auto.offset.reset': 'earliest' },
   })

@@ -6,7 +6,7 @@
  */
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
-import { commitOffsets, committedOffsets, setShareOffsets, shareOffsets } from '@ottla/client/internal'
+import { shareOffsets } from '@ottla/client/internal'
 import { groupReportKey } from '@ottla/platform'
 import type { MirrorLink } from '@ottla/protocol'
 import type { StatusTopic } from '../status-topic.ts'
@@ -80,7 +80,7 @@ export class GroupSync {
       const lastCopied = this.#status.reports.ofGroup(pass.link.id, groupId)
       const inSource = isShareGroup(group)
         ? await shareStartOffsets(pass, source, groupId, ranges, leftBehind)
-        : await committedOffsets(source.engine, groupId, pass.call)
+        : await source.admin().groups.committed(groupId, { ...pass.call, isShareGroup: false })
       await this.#copy(pass, group, inSource, ranges)
       const mirrored = inSource.filter(({ topic }) => topics.has(topic))
       const isUnrelated = inSource.length > 0 && mirrored.length === 0
@@ -103,7 +103,7 @@ export class GroupSync {
     const committedIn = (kafka: Kafka): Promise<CommittedOffset[]> =>
       isShareGroup(group)
         ? kafka.admin().groups.committed(groupId, pass.call)
-        : committedOffsets(kafka.engine, groupId, pass.call)
+        : kafka.admin().groups.committed(groupId, { ...pass.call, isShareGroup: false })
     const committed = inSource.filter((entry) => ranges.has(nameOf(entry)))
     const offsets = committed.map((entry) => {
       const { start, end } = ranges.get(nameOf(entry))!
@@ -122,7 +122,7 @@ export class GroupSync {
     )
     try {
       if (toCommit.length > 0) {
-        await (isShareGroup(group) ? setShareOffsets : commitOffsets)(local.engine, groupId, toCommit, pass.call)
+        await local.admin().groups.commit(groupId, toCommit, { ...pass.call, isShareGroup: isShareGroup(group) })
       }
       this.#written.set(groupId, next)
     } catch (error) {

@@ -5,7 +5,6 @@ import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
 import { topicOfLedger } from '@ottla/client/dead-letter-headers'
-import { fetchControlResources } from '@ottla/client/internal'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   CreatePartitionsRequestType,
@@ -30,7 +29,7 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
     throw new Error(`the source cluster id changed from ${other.topicState.sourceClusterId} to ${clusterId}`)
   }
   const mirrored = new Map(pass.topics().map((one) => [one.topic.name, one]))
-  const control = [broker.controlResources, await fetchControlResources(source.engine)]
+  const control = [broker.controlResources, await source.admin().cluster.controlResources()]
   const listed = selectTopics(pass, await source.admin().topics.list(pass.call), new Set(mirrored.keys()), control)
   if (listed.length === 0) {
     pass.warnings.push(`no source topic matches ${pass.link.topics}, or the mirror is not authorized to describe it`)

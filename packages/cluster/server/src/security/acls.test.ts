@@ -1,6 +1,6 @@
 /** A broker with an authorizer, on the real network. */
 import { Kafka } from '@ottla/client'
-import { anyBroker, fetchSecurityContext } from '@ottla/client/internal'
+import { anyBroker } from '@ottla/client/internal'
 import * as protocol from '@ottla/protocol'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
@@ -174,6 +174,6 @@ it('renews a session without waiting for queued guesses', async () => {
 
 it('lists its static users only with DESCRIBE for the cluster', async () => {
   const own = { principal: 'User:carol', controlTopics: ['team-configs'], staticUsers: null }
-  expect(await fetchSecurityContext(login('carol', 'c').engine)).toMatchObject(own)
-  expect((await fetchSecurityContext(login('admin', 'a').engine))!.staticUsers!.plainUsers).toContain('User:carol')
+  expect(await login('carol', 'c').admin().cluster.securityContext()).toMatchObject(own)
+  expect((await login('admin', 'a').admin().cluster.securityContext())!.staticUsers!.plainUsers).toContain('User:carol')
 })

@@ -1,11 +1,6 @@
-import { type Kafka, KafkaError, partial, type TopicInfo, type TopicPartition } from '@ottla/client'
-import { LogTruncatedError } from '../source.ts'
+import { type Kafka, partial, type TopicInfo, type TopicPartition } from '@ottla/client'
+import { isUnavailable, LogTruncatedError } from '../source.ts'
 import { partitionName } from '../work.ts'
-
-/** True if the client gave up on a partition or coordinator that is offline or was deleted. */
-export function isUnavailable(error: unknown): error is KafkaError {
-  return error instanceof KafkaError && (error.retriable || /^(UNKNOWN_TOPIC_|REQUEST_TIMED_OUT)/.test(error.code))
-}
 
 /** Tracks the partitions that a run cannot read, so that they neither fail it nor delay each of its steps. */
 export class Availability {

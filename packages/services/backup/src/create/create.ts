@@ -2,7 +2,6 @@ import { type Cryptography, forEachConcurrently, type ObjectStore } from '@ottla
 import { Pattern } from '@ottla/base/pattern'
 import { GROUP_TOPIC, isKeyTopic } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
-import { committedOffsets, fetchBatches } from '@ottla/client/internal'
 import { Mirrors, reportBackup } from '@ottla/platform'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError, type Keyring, type Run, type SavedGroup, zeroPad } from '../format.ts'
@@ -14,9 +13,9 @@ import { readClusterKeys } from '../keys/topics.ts'
 import { Report } from '../report.ts'
 import { isClusterRestore } from '../restore/marks.ts'
 import { readSettings } from '../settings.ts'
+import { canReadOffsetsLog, isUnavailable } from '../source.ts'
 import { CONCURRENCY, type TransferOptions } from '../work.ts'
 import type { BackupWorld } from '../world.ts'
-import { isUnavailable } from './availability.ts'
 import { RecordsBackup } from './records.ts'
 
 export interface CreateOptions extends TransferOptions {
@@ -178,20 +177,6 @@ async function readAcls(kafka: Kafka, report: Report): Promise<Run['acls']> {
   }
 }
 
-async function canReadOffsetsLog(kafka: Kafka): Promise<boolean> {
-  const topic = (await kafka.admin().topics.list({ internal: true })).find(({ name }) => name === GROUP_TOPIC)
-  if (topic === undefined) return false
-  const partition = topic.partitions.find(({ leader }) => leader >= 0)?.index ?? 0
-  try {
-    await fetchBatches(kafka.engine, { topic: GROUP_TOPIC, partition }, 0, 1)
-    return true
-  } catch (error) {
-    if (hasCode(error, 'OFFSET_OUT_OF_RANGE') || isUnavailable(error)) return true
-    if (hasCode(error, 'TOPIC_AUTHORIZATION_FAILED')) return false
-    throw error
-  }
-}
-
 async function readGroupOffsets(kafka: Kafka, hasOffsetsLog: boolean, report: Report): Promise<SavedGroup[]> {
   const groups: SavedGroup[] = []
   await forEachConcurrently(await kafka.admin().groups.list(), CONCURRENCY, async ({ groupId, type }) => {
@@ -199,7 +184,7 @@ async function readGroupOffsets(kafka: Kafka, hasOffsetsLog: boolean, report: Re
     if (hasOffsetsLog && !isShared) return
     const offsets = await (isShared
       ? kafka.admin().groups.committed(groupId)
-      : committedOffsets(kafka.engine, groupId, {})
+      : kafka.admin().groups.committed(groupId, { isShareGroup: false })
     ).catch((error: unknown) => {
       if (hasCode(error, 'GROUP_ID_NOT_FOUND')) return []
       if (!isUnavailable(error)) throw error

@@ -1,9 +1,8 @@
 import { forEachConcurrently } from '@ottla/base'
 import { CUT_PHASES, topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
-import { committedRecords, currentRanges } from '@ottla/client/internal'
 import { hasCode } from '../archive.ts'
-import { READ_OPTIONS, type SourceTopic } from '../source.ts'
+import { readCommitted, type SourceTopic } from '../source.ts'
 import { CONCURRENCY } from '../work.ts'
 import type { Availability } from './availability.ts'
 
@@ -31,12 +30,12 @@ export async function cutOrder(
 }
 
 /** A registry's topic can have any name, so it is recognized by the keys of its first records. */
-async function isCustomSchemaTopic({ engine }: Kafka, { name, configs, partitions }: SourceTopic): Promise<boolean> {
+async function isCustomSchemaTopic(kafka: Kafka, { name, configs, partitions }: SourceTopic): Promise<boolean> {
   if (topicPolicy(name).owner !== null || partitions.length !== 1 || configs['cleanup.policy'] !== 'compact') {
     return false
   }
-  const [range] = await currentRanges(engine, name, {})
-  for await (const records of committedRecords(engine, range!, READ_OPTIONS, { skipsOversized: true })) {
+  const [range] = await kafka.admin().offsets.ranges(name)
+  for await (const records of readCommitted(kafka, range!, { skipsOversized: true })) {
     if (records.length > 0) return records.some(({ key }) => REGISTRY_KEY.test(String(key)))
   }
   return false

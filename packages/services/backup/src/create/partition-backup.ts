@@ -2,7 +2,6 @@
 import { type Clock, crc32c } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
-import { findTruncation } from '@ottla/client/internal'
 import { matchesSourceBatch } from '@ottla/platform'
 import {
   BATCH_HEADER_SIZE,
@@ -153,7 +152,7 @@ export class PartitionBackup {
   async #wasTruncated(batch: Buffer): Promise<boolean> {
     const { topic, partition } = this.topicPartition
     const position = { partition, offset: batchNextOffset(batch, 0), leaderEpoch: batchLeaderEpoch(batch, 0) }
-    return (await findTruncation(this.#attempt.kafka.engine, topic, position)) !== null
+    return (await this.#attempt.kafka.admin().offsets.findTruncation(topic, position)) !== null
   }
 
   #truncatedError(): LogTruncatedError {

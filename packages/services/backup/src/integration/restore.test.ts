@@ -1,6 +1,5 @@
 import { cancelRestore, createBackup, listBackup } from '@ottla/backup'
 import type { Kafka } from '@ottla/client'
-import { setShareOffsets } from '@ottla/client/internal'
 import { readBackups } from '@ottla/platform'
 import { loadOptionalParts } from '@ottla/server'
 import { describe, expect, it } from 'vitest'
@@ -170,7 +169,7 @@ describe('a restore', () => {
     const site = await Site.start(1, OPEN_ACLS)
     await site.write('orders', ['a', 'b'])
     await site.run(site.kafka.admin().groups.commit('g', { ...ORDERS, offset: 2 }))
-    await site.run(setShareOffsets(site.kafka.engine, 'workers', [{ ...ORDERS, offset: 1 }], {}))
+    await site.run(site.kafka.admin().groups.commit('workers', [{ ...ORDERS, offset: 1 }], { isShareGroup: true }))
     await site.deny(site.kafka, { resource: 'topic', name: '__consumer_offsets', operation: 'read' })
     expect((await site.backUp()).warnings).toEqual([expect.stringContaining('without READ on the topic')])
     const admin = (await site.restored({ acls: false })).admin()

@@ -1,9 +1,9 @@
 /** Reads the topics that hold encryption keys. */
+
 import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
-import { committedRecords } from '@ottla/client/internal'
 import type { BatchRecord } from '@ottla/protocol'
-import { listOffsets, READ_OPTIONS, sourceTopics } from '../source.ts'
+import { listOffsets, readCommitted, sourceTopics } from '../source.ts'
 import { recordsOf } from '../transactions.ts'
 import { partitionName } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
@@ -37,7 +37,7 @@ export async function readClusterKeys(kafka: Kafka): Promise<ClusterKeys> {
 
 async function readPartition(kafka: Kafka, at: TopicPartition, start: number, end: number): Promise<KeyPartition> {
   const latest = new Map<string, KeyPartition['records'][number]>()
-  for await (const records of committedRecords(kafka.engine, { ...at, from: start, to: end }, READ_OPTIONS)) {
+  for await (const records of readCommitted(kafka, { ...at, from: start, to: end })) {
     for (const record of toKeyRecords(records)) {
       latest.delete(record.key)
       latest.set(record.key, record)

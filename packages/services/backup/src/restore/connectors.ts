@@ -2,13 +2,13 @@
  * Stops the sink connectors of a restored cluster. Their destinations are ahead of the restored offsets, and may hold
  * the only copy of the records written after the restore point.
  */
+
 import type { Clock } from '@ottla/base'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
-import type { Kafka } from '@ottla/client'
-import { committedRecords, currentRanges, type Range } from '@ottla/client/internal'
+import type { Kafka, OffsetRange } from '@ottla/client'
 import { BatchBuilder } from '@ottla/protocol'
 import * as v from 'valibot'
-import { isCompacted, READ_OPTIONS } from '../source.ts'
+import { isCompacted, readCommitted } from '../source.ts'
 import { PartitionRestore } from './partition-restore.ts'
 import type { RestorePlan } from './plan.ts'
 
@@ -36,7 +36,7 @@ export async function stopSinks(
   const stopped: string[] = []
   for (const topic of topics) {
     if (topic.partitions.length !== 1 || !isCompacted(topic)) continue
-    const range = (await currentRanges(kafka.engine, topic.name, {}))[0]!
+    const range = (await kafka.admin().offsets.ranges(topic.name))[0]!
     // Reading only up to the cut ignores the records that an interrupted attempt has appended.
     const sinks = await runningSinks(kafka, { ...range, to: cuts.find(({ log }) => log.topic === topic.name)!.offset })
     const nowMs = Math.floor(clock.now())
@@ -52,11 +52,11 @@ export async function stopSinks(
   return stopped
 }
 
-async function runningSinks({ engine }: Kafka, range: Range): Promise<string[]> {
+async function runningSinks(kafka: Kafka, range: OffsetRange): Promise<string[]> {
   const sinks = new Set<string>()
   const suspended = new Set<string>()
   let isConfigTopic = range.topic === CONNECT_CONFIG_TOPIC
-  for await (const records of committedRecords(engine, range, READ_OPTIONS, { skipsOversized: true })) {
+  for await (const records of readCommitted(kafka, range, { skipsOversized: true })) {
     isConfigTopic ||= records.some(({ key }) => CONFIG_KEY.test(String(key)))
     if (!isConfigTopic && records.length > 0) break
     for (const { key, value } of records) {

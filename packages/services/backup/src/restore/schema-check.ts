@@ -1,14 +1,14 @@
 /** Checks that the schema ids in the records of one topic mean the same in the target as in the backup. */
+
 import { forEachConcurrently } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { committedRecords, currentRanges } from '@ottla/client/internal'
 import { isControlBatch } from '@ottla/protocol'
 import { detectSchema, headerName, isLikelySchema } from '@ottla/schema/frame'
 import * as v from 'valibot'
 import type { Archive } from '../archive.ts'
 import { BackupError } from '../format.ts'
 import type { Report } from '../report.ts'
-import { READ_OPTIONS } from '../source.ts'
+import { readCommitted } from '../source.ts'
 import { recordsOf } from '../transactions.ts'
 import { CONCURRENCY, type Observer, startStep, sum } from '../work.ts'
 import type { Cut } from './cut.ts'
@@ -85,8 +85,8 @@ async function readSavedSchemas(archive: Archive, cut: Cut): Promise<SchemaVersi
 async function readCurrentSchemas(kafka: Kafka, topic: string): Promise<SchemaVersion[]> {
   if (!(await kafka.admin().topics.list()).some(({ name }) => name === topic)) return []
   const registry: Registry = new Map()
-  const [range] = await currentRanges(kafka.engine, topic, {})
-  for await (const records of committedRecords(kafka.engine, range!, READ_OPTIONS)) {
+  const [range] = await kafka.admin().offsets.ranges(topic)
+  for await (const records of readCommitted(kafka, range!)) {
     for (const record of records) applyRecord(registry, record)
   }
   return [...registry.values()]

@@ -2,7 +2,6 @@
 
 import { forEachConcurrently } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { commitOffsets, setShareOffsets } from '@ottla/client/internal'
 import type { MirrorTopicState } from '@ottla/protocol'
 import { type Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'
@@ -139,7 +138,7 @@ export async function restoreGroups(kafka: Kafka, { groups, cuts }: RestorePlan,
       .map((one) => ({ ...one, offset: Math.min(one.offset, ends.get(partitionName(one))!) }))
     if (restorable.length === 0) return
     try {
-      await (isShared ? setShareOffsets : commitOffsets)(kafka.engine, groupId, restorable, {})
+      await kafka.admin().groups.commit(groupId, restorable, { isShareGroup: isShared })
     } catch (error) {
       if (!GROUP_IN_USE_CODES.some((code) => hasCode(error, code))) throw error
       const positions = restorable.map((committed) => `${partitionName(committed)} at ${committed.offset}`).join(', ')

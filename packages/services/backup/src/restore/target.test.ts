@@ -1,7 +1,18 @@
 import type { Kafka } from '@ottla/client'
+import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { startSource } from '../source.test-support.ts'
 import { adaptTopics, checkIdle, createTopics, usedTopics } from './target.ts'
+
+const LINK = JSON.stringify({
+  id: '1',
+  from: 'east:9092',
+  topics: '.*',
+  exclude: '',
+  schemas: true,
+  acls: false,
+  order: 'mirroring',
+})
 
 it.each([
   { mirrors: [], protocolType: 'consumer', state: 'Empty', error: null },
@@ -10,7 +21,9 @@ it.each([
   { mirrors: ['east'], protocolType: 'consumer', state: 'Empty', error: 'mirror delete east' },
 ])('restores only into an idle cluster: %o', async ({ mirrors, error, ...group }) => {
   const admin = {
-    mirrors: { stored: async () => ({ links: new Set(mirrors) }) },
+    configs: {
+      describe: async () => [{ entries: mirrors.map((name) => ({ name: MIRROR_LINK_PREFIX + name, value: LINK })) }],
+    },
     groups: { list: async () => [{ groupId: 'billing', ...group }] },
   }
   const checking = checkIdle({ admin: () => admin } as unknown as Kafka)

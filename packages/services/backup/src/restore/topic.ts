@@ -3,7 +3,6 @@
 import type { ObjectStore } from '@ottla/base'
 import { DATA_KEY_TOPIC, isControlTopic, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { fetchControlResources } from '@ottla/client/internal'
 import { Mirrors } from '@ottla/platform'
 import { Archive } from '../archive.ts'
 import { BackupError, type Keyring } from '../format.ts'
@@ -71,7 +70,7 @@ export async function restoreTopic(
 }
 
 async function checkNameIsFree(kafka: Kafka, name: string): Promise<void> {
-  if (isControlTopic(name, await fetchControlResources(kafka.engine))) {
+  if (isControlTopic(name, await kafka.admin().cluster.controlResources())) {
     throw new BackupError(
       `topic ${name} holds the state of a service. Restore the whole cluster, or choose another name with --as`,
     )

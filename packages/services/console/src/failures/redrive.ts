@@ -2,7 +2,6 @@
 import { settledWithin } from '@ottla/base'
 import type { DeadLetter, RedriveResult } from '@ottla/client'
 import { kindOf } from '@ottla/client/dead-letter-headers'
-import { currentRanges } from '@ottla/client/internal'
 import type { Call } from '../http/route.ts'
 import type { FailureReason, RedriveProgress } from '../record-types.ts'
 import { letterSource } from './read.ts'
@@ -25,7 +24,7 @@ export async function* redrive(call: Call, topic: string, choice: RedriveRequest
     only === null || (letter.group === only.group && letter.origin === only.origin && kindOf(letter) === only.reason)
   const source = await letterSource(call, { isCopying: true })
   // Records that arrive after this moment may be missed by the redrive, so they are not deleted.
-  const present = await currentRanges(kafka.engine, topic, { signal })
+  const present = await kafka.admin().offsets.ranges(topic, { signal })
   let result: RedriveResult = { redriven: 0, targets: [], skipped: [] }
   let isRunning = true
   const work = kafka

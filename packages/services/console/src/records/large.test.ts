@@ -1,4 +1,5 @@
 import type { Engine } from '@ottla/client/internal'
+import { SimClock } from '@ottla/io-sim'
 import { BatchBuilder, CompressionCodec } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
@@ -9,7 +10,14 @@ import { walkOptions } from './walk.test-support.ts'
 /** Walks through a partition that has only one batch. */
 function walkThrough(batch: Buffer, count: number, options: Partial<ScanOptions>): PartitionScan {
   const response = { responses: [{ partitions: [{ records: [batch] }] }] }
-  const all = walkOptions({ call: () => Promise.resolve(response), deadline: () => null } as unknown as Engine, options)
+  const all = walkOptions(
+    {
+      call: () => Promise.resolve(response),
+      deadline: () => null,
+      world: { clock: new SimClock() },
+    } as unknown as Engine,
+    options,
+  )
   return all.isBackwards ? new PartitionScan(all, 0, count, 0) : new PartitionScan(all, 0, 0, count)
 }
 

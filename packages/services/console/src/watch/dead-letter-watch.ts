@@ -1,9 +1,9 @@
 /** Detects dead letter topics and counts their pending records, in the background. */
 
 import { isRedriveHelper } from '@ottla/base/system-topics'
-import type { Kafka } from '@ottla/client'
+import type { Kafka, OffsetRange } from '@ottla/client'
 import { isDeadLetterTopic, ledgerTopicOf } from '@ottla/client/dead-letter-headers'
-import { beginsWithDeadLetter, countWaiting, Ledger, type Range } from '@ottla/client/internal'
+import { beginsWithDeadLetter, countWaiting, Ledger } from '@ottla/client/internal'
 import { type ClusterSnapshot, POLL_OPTIONS, type TopicState } from './snapshot.ts'
 
 /** Topics without a dead letter name are sampled once each, this many per poll. */
@@ -77,7 +77,7 @@ export class DeadLetterWatch {
 }
 
 /** The partitions that have records. */
-function rangesOf({ info, starts, ends }: TopicState): Range[] {
+function rangesOf({ info, starts, ends }: TopicState): OffsetRange[] {
   const all = Array.from(ends, ([partition, to]) => ({
     topic: info.name,
     partition,

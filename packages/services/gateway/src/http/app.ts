@@ -1,6 +1,5 @@
 /** The request pipeline: CORS, authentication, audit, limits, routing and the response. */
 
-import { fetchControlResources } from '@ottla/client/internal'
 import {
   type App,
   audit,
@@ -79,7 +78,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
     app.on(route.method, route.path, ...middleware, async (c) => {
       if (c.env.incoming.method === 'HEAD') throw new GatewayError(405, 'Use GET. HEAD would lose the records')
       using memory = new RequestMemory(memoryQuota, readQuota, c.get('user'))
-      const control = await fetchControlResources(c.get('user').caller.kafka.engine)
+      const control = await c.get('user').caller.kafka.admin().cluster.controlResources()
       const exchange = new Exchange(c, shared, memory, control)
       checkParameters(exchange.params, exchange.query, route.query ?? {})
       if (exchange.params['group'] !== undefined) requireUserGroup(exchange.params['group'], control)

@@ -1,7 +1,6 @@
 /** Stateless routes that produce records and read them by offset. Any gateway can serve them. */
 
-import { sleep, stringifyJson } from '@ottla/base'
-import { sizeOfRecords } from '@ottla/client/internal'
+import { sizeOfRecords, sleep, stringifyJson } from '@ottla/base'
 import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'

@@ -1,5 +1,5 @@
+import { sizeOfRecord } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
-import { sizeOfRecord } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
 import { keyJson, type Rendered, recordJson, type View } from '../records/to-json.ts'
 

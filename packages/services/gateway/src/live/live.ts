@@ -2,7 +2,6 @@
 
 import { forEachConcurrently } from '@ottla/base'
 import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
-import { findTruncation } from '@ottla/client/internal'
 import { credentialsKey } from '@ottla/http/auth'
 import { Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
@@ -139,7 +138,7 @@ async function startOf(
   await forEachConcurrently(epochs.entries(), CONCURRENT_EPOCH_CHECKS, async ([partition, leaderEpoch]) => {
     if (leaderEpoch >= observed[partition]!.leaderEpoch) return
     const position = { partition, offset: offsets[partition]!, leaderEpoch }
-    if ((await findTruncation(kafka.engine, name, position, { isObservedEpoch: true })) !== null) {
+    if ((await kafka.admin().offsets.findTruncation(name, position, { isObservedEpoch: true })) !== null) {
       throw new GatewayError(416, `${name}-${partition} has lost records before the cursor. Reconnect without it`)
     }
   })

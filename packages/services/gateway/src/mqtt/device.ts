@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto'
 import { type Clock, drained, type Meter, Mutex } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
-import { fetchControlResources } from '@ottla/client/internal'
 import type { Authenticator } from '@ottla/http/auth'
 import type { Caller } from '@ottla/service-kit'
 import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
@@ -225,8 +224,9 @@ export class Device {
   /** The topic must exist. Otherwise every typo in a device would create one. */
   async #toRecord(message: Message): Promise<Outgoing> {
     const topic = this.#host.routes.topicOf(message.topic)
-    const { engine } = this.#caller!.kafka
-    requireUserTopic(topic, await fetchControlResources(engine))
+    const { kafka } = this.#caller!
+    const { engine } = kafka
+    requireUserTopic(topic, await kafka.admin().cluster.controlResources())
     if (engine.metadata.topic(topic) === null) await engine.topics([topic])
     return { topic, record: recordOf(message, this.#clientId) }
   }

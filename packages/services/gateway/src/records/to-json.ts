@@ -7,10 +7,10 @@ import {
   KeyedMutex,
   type KeyWindow,
   type KeyWindowType,
+  sizeOfRecord,
   splitWindowedKey,
 } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
-import { sizeOfRecord } from '@ottla/client/internal'
 import { unmaskRefusal } from '@ottla/platform'
 import {
   type DecodeOptions,

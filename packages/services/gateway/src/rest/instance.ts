@@ -1,10 +1,9 @@
 /** A consumer instance of the REST Proxy. It lives in one gateway. */
 
-import { type Clock, Mutex, settledWithin } from '@ottla/base'
+import { type Clock, Mutex, settledWithin, sizeOfRecord, sizeOfRecords } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, isControlTopic } from '@ottla/base/system-topics'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
-import { fetchControlResources, sizeOfRecord, sizeOfRecords } from '@ottla/client/internal'
 import type { Quota } from '@ottla/http/light'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
@@ -70,7 +69,7 @@ export class Instance {
     if (subscription === null || 'topics' in subscription) return subscription?.topics ?? []
     const pattern = new Pattern(subscription.pattern)
     const all = await this.caller.kafka.engine.allTopics()
-    const control = await fetchControlResources(this.caller.kafka.engine)
+    const control = await this.caller.kafka.admin().cluster.controlResources()
     return all
       .filter(({ name, isInternal }) => !isInternal && !isControlTopic(name, control) && pattern.matches(name))
       .map(({ name }) => name)
@@ -78,7 +77,7 @@ export class Instance {
 
   async subscribe(subscription: Subscription): Promise<void> {
     if (this.#subscription === null && this.assignment.length > 0) throw subscriptionConflictError()
-    const control = await fetchControlResources(this.caller.kafka.engine)
+    const control = await this.caller.kafka.admin().cluster.controlResources()
     const topics = 'topics' in subscription ? subscription.topics : [new LinearRegExp(subscription.pattern, control)]
     await this.stop()
     this.#subscription = subscription

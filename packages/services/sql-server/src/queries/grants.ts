@@ -5,7 +5,7 @@
  */
 import { type ControlResources, SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { type Acl, type Kafka, KafkaError } from '@ottla/client'
-import { bindingOf, fetchControlResources, fetchSecurityContext } from '@ottla/client/internal'
+import { bindingOf } from '@ottla/client/internal'
 import { mayAlterCluster } from '@ottla/platform'
 import {
   type AclBinding,
@@ -112,9 +112,9 @@ export async function grantsFor(query: PersistentQuery, caller: Caller, kafka: K
   const acls = caller.id === '' ? null : await listAcls(kafka)
   if (acls === null) return undefined
   const [context, isAdministrator, control] = await Promise.all([
-    fetchSecurityContext(caller.kafka.engine),
+    caller.kafka.admin().cluster.securityContext(),
     mayAlterCluster(caller.kafka),
-    fetchControlResources(kafka.engine),
+    kafka.admin().cluster.controlResources(),
   ])
   if (context?.staticUsers?.superUsers.includes(context.principal) === true) {
     return assumedGrants(query, context.principal).map((grant) => ({ ...grant, wasSuperUser: true }))
@@ -137,7 +137,7 @@ export async function grantsFor(query: PersistentQuery, caller: Caller, kafka: K
 
 /** The grants that open all subjects to the holder of `grants`, or undefined if no ACL or super user status does. */
 export async function schemaGrantsFor(grants: readonly Grant[], kafka: Kafka): Promise<Grant[] | undefined> {
-  const [acls, control] = await Promise.all([listAcls(kafka), fetchControlResources(kafka.engine)])
+  const [acls, control] = await Promise.all([listAcls(kafka), kafka.admin().cluster.controlResources()])
   if (acls === null) return undefined
   const permission = { operation: 'read', topic: SCHEMAS_TOPIC } as const
   const byPrincipal = new Map(grants.map((grant) => [grant.principal, grant]))

@@ -1,6 +1,5 @@
 import { type Clock, LruCache, settledWithin } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { fetchSecurityContext } from '@ottla/client/internal'
 import type { ServiceContext } from '@ottla/service-kit'
 import type { PersistentQuery, SchemaAccess } from '@ottla/sql'
 import type { CommandLog, Entry } from '../statements/command-log.ts'
@@ -85,7 +84,7 @@ export class QueryAuthorizer {
 }
 
 async function fetchListing(kafka: Kafka, mechanism: string | null): Promise<Listing> {
-  const [acls, context] = await Promise.all([listAcls(kafka), fetchSecurityContext(kafka.engine)])
+  const [acls, context] = await Promise.all([listAcls(kafka), kafka.admin().cluster.securityContext()])
   const { superUsers = null, plainUsers = null } = context?.staticUsers ?? {}
   // Apache Kafka lists only the users of SCRAM.
   if (mechanism === null || (plainUsers === null && !mechanism.startsWith('scram'))) {

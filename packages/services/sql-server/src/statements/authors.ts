@@ -1,5 +1,4 @@
 /** Decides who owns a declaration or a query. */
-import { fetchSecurityContext } from '@ottla/client/internal'
 import type { Caller } from '@ottla/service-kit'
 import type { Call } from '../call.ts'
 import type { Entry } from './command-log.ts'
@@ -15,9 +14,10 @@ export async function authorOf(caller: Caller): Promise<string> {
   if (caller.credentials === null || !('bearer' in caller.credentials)) return caller.id
   let author = tokenAuthors.get(caller)
   if (author === undefined) {
-    author = fetchSecurityContext(caller.kafka.engine).then((context) =>
-      context === null ? caller.id : `oauth ${context.principal}`,
-    )
+    author = caller.kafka
+      .admin()
+      .cluster.securityContext()
+      .then((context) => (context === null ? caller.id : `oauth ${context.principal}`))
     tokenAuthors.set(caller, author)
     author.catch(() => tokenAuthors.delete(caller))
   }

@@ -1,7 +1,6 @@
 /** Translates a stored position to the source's current log. The copy and its status must agree on this. */
 import { compareLogs, describeLogMismatch, type LogIdentity } from '@ottla/base'
 import type { Kafka, TopicPartition } from '@ottla/client'
-import { findTruncation } from '@ottla/client/internal'
 import { fingerprintAt } from '../../fingerprint.ts'
 import type { SourcePosition } from './source-position.ts'
 
@@ -37,7 +36,7 @@ export async function findResumption(
     // A log that shrinks without an election was restored from disk, and its epochs prove nothing.
     const hasNewLeader = (source.engine.metadata.leader(topic, partition)?.leaderEpoch ?? -1) > leaderEpoch
     const truncation = hasNewLeader
-      ? await findTruncation(source.engine, topic, stored, { signal, isObservedEpoch: true })
+      ? await source.admin().offsets.findTruncation(topic, stored, { signal, isObservedEpoch: true })
       : null
     if (truncation !== null) {
       return { position: { ...log, offset: truncation, leaderEpoch }, rewindReason: 'it was truncated' }

@@ -1,0 +1,65 @@
+/** The consumer's options, with their names in KafkaJS, librdkafka and Java. */
+
+import { type OptionRule, type OptionRules, option } from '@ottla/base'
+import { AT_LEAST_ONE, AUTO_CREATION, CONCURRENCY, EACH_RECORD, TOPICS } from '../option-names.ts'
+import type { ConsumerOptions } from './options.ts'
+import type { RunOptions } from './run.ts'
+
+const { anyOf, arrayOf, knownAs, oneOf } = option
+
+const TIMESTAMP: OptionRule = {
+  expected: '{ timestamp: number }',
+  accepts: (value) => option.number.accepts((value as { timestamp?: unknown } | null)?.timestamp),
+}
+
+export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
+  groupId: option.string,
+  topics: TOPICS,
+  autoOffsetReset: knownAs(anyOf(oneOf('earliest', 'latest', 'none'), TIMESTAMP, option.function), 'fromBeginning'),
+  retry: option.object,
+  isolationLevel: knownAs(oneOf('read_committed', 'read_uncommitted'), 'readUncommitted'),
+  autoCommit: knownAs(option.boolean, 'enable.auto.commit'),
+  autoCommitIntervalMs: option.number,
+  allowAutoTopicCreation: AUTO_CREATION,
+  signal: option.signal,
+  groupProtocol: oneOf('auto', 'consumer', 'classic'),
+  groupInstanceId: option.string,
+  sessionTimeoutMs: option.number,
+  heartbeatIntervalMs: option.number,
+  rebalanceTimeoutMs: option.number,
+  maxPollIntervalMs: option.number,
+  partitionAssignors: knownAs(arrayOf(anyOf(option.string, option.object)), 'partition.assignment.strategy'),
+  onPartitionsAssigned: knownAs(option.function, 'rebalance_cb'),
+  onPartitionsRevoked: option.function,
+  onPartitionsLost: option.function,
+  clientRack: knownAs(option.string, 'rackId'),
+  fetchMinBytes: knownAs(option.number, 'minBytes'),
+  fetchMaxWaitMs: knownAs(option.number, 'maxWaitTimeInMs', 'fetch.wait.max.ms'),
+  fetchMaxBytes: knownAs(option.number, 'maxBytes'),
+  maxPartitionFetchBytes: knownAs(option.number, 'maxBytesPerPartition', 'fetch.message.max.bytes'),
+  bufferBytes: knownAs(option.number, 'queued.max.messages.kbytes'),
+  checkCrcs: option.boolean,
+  maxHeaders: option.number,
+  onPositionReset: anyOf(option.function, oneOf(null)),
+  onOversizedBatch: anyOf(option.function, oneOf(null)),
+  fetchesWhenFull: option.internal,
+  streamsGroup: option.internal,
+  onUnsubscribedTopics: option.internal,
+  isTraced: option.internal,
+  onSkipped: option.internal,
+  rewindGuard: option.internal,
+  responseBudget: option.internal,
+}
+
+export const RUN_OPTIONS: OptionRules<RunOptions<never>> = {
+  eachRecord: EACH_RECORD,
+  eachBatch: option.function,
+  maxBatchRecords: {
+    expected: 'a positive integer',
+    accepts: (value) => AT_LEAST_ONE.accepts(value) && (Number.isInteger(value) || value === Infinity),
+    foreignNames: ['max.poll.records', 'batchSize', 'maxBatchSize'],
+  },
+  autoResolve: knownAs(option.boolean, 'eachBatchAutoResolve'),
+  concurrency: CONCURRENCY,
+  orderedBy: oneOf('partition', 'key'),
+}
