@@ -56,8 +56,9 @@ class StandbyTask {
     for (const [topic, next] of this.offsets) {
       if (engine.metadata.topic(topic)?.id !== this.#topicIds.get(topic)) return false
       const position = { ...next, partition: this.task.partition }
-      if ((await kafka.admin().offsets.findTruncation(topic, position, { isObservedEpoch: true })) !== null)
+      if ((await kafka.admin().offsets.findTruncation(topic, position, { isObservedEpoch: true })) !== null) {
         return false
+      }
     }
     return true
   }

@@ -71,8 +71,9 @@ it.for([0, 1, 2])('is safe while a run is about to commit and %i others overtake
   const put = store.put.bind(store)
   vi.spyOn(store, 'put').mockImplementation(async (key, ...rest) => {
     if (key.startsWith('runs/')) {
-      for (let count = 0; count < overtaking; count++)
+      for (let count = 0; count < overtaking; count++) {
         await createBackup(site.kafka, site.store, site.kafka.engine.world)
+      }
       await pruneBackup(site.store, clock, { keepLast: 1 })
     }
     await put(key, ...rest)
