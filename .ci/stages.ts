@@ -275,7 +275,10 @@ export const stages: readonly Stage[] = [
   interop('storage/disk-faults', 200, { requiredBy: BROKER }),
   interop('storage/file-descriptors', 20, { relatedTo: BROKER }),
   interop('storage/kill', 140, { requiredBy: BROKER }),
-  interop('storage/object-store', 20, { covers: ['packages/core/object-store/'], relatedTo: CORE }),
+  interop('storage/object-store', 20, {
+    covers: ['packages/core/object-store/', 'packages/core/http-client/'],
+    relatedTo: CORE,
+  }),
   interop('storage/tiered', 120, {
     requiredBy: ['packages/cluster/tiering/', 'packages/core/object-store/'],
     relatedTo: BROKER,

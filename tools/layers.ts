@@ -46,11 +46,17 @@ export const layers: Readonly<Record<string, Layer>> = {
   schema: {
     level: 2,
     pure: true,
-    imports: below('base', 'object-store'),
+    imports: below('base', 'http-client', 'object-store'),
     entryPoints: ['/avro', '/connect-schema', '/frame', '/serdes', '/stored-check', '/type-mapping'],
   },
   http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/auth', '/light'] },
-  'object-store': { level: 1, pure: false, imports: below('base'), entryPoints: ['/aws', '/msk-signer'] },
+  'http-client': { level: 1, pure: false, imports: below('base') },
+  'object-store': {
+    level: 1,
+    pure: false,
+    imports: below('base', 'http-client'),
+    entryPoints: ['/aws', '/msk-signer'],
+  },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not
   // need its native package.
@@ -75,7 +81,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   client: {
     level: 3,
     pure: true,
-    imports: below('base', 'protocol', 'net', 'io-node'),
+    imports: below('base', 'http-client', 'protocol', 'net', 'io-node'),
     tests: below('testing'),
     entryPoints: ['/connect-rest', '/dead-letter-headers', '/internal', '/kafkajs', '/moves'],
   },
@@ -91,7 +97,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   console: {
     level: 5,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'schema', 'client', 'service-kit', 'sql', 'platform'),
+    imports: below('base', 'http-client', 'http', 'protocol', 'schema', 'client', 'service-kit', 'sql', 'platform'),
     tests: below('testing', 'server', 'host'),
     entryPoints: ['/recorders', '/streams-reports', '/test-support'],
   },
@@ -100,7 +106,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   streams: {
     level: 4,
     pure: true,
-    imports: below('base', 'http', 'protocol', 'client', 'streams-state'),
+    imports: below('base', 'http-client', 'http', 'protocol', 'client', 'streams-state'),
     tests: below('testing'),
     entryPoints: ['/testing'],
   },
@@ -115,7 +121,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   registry: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'client', 'schema', 'service-kit', 'platform'),
+    imports: below('base', 'http-client', 'http', 'client', 'schema', 'service-kit', 'platform'),
     tests: below('testing', 'streams'),
     entryPoints: ['/compatibility', '/enforcement'],
   },
@@ -133,14 +139,25 @@ export const layers: Readonly<Record<string, Layer>> = {
   connect: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'io-node', 'object-store', 'client', 'schema', 'service-kit', 'platform', 'net'),
+    imports: below(
+      'base',
+      'http-client',
+      'http',
+      'io-node',
+      'object-store',
+      'client',
+      'schema',
+      'service-kit',
+      'platform',
+      'net',
+    ),
     tests: below('testing', 'io-sim'),
     entryPoints: ['/authoring', '/http', '/mirror-maker'],
   },
   sql: {
     level: 5,
     pure: true,
-    imports: below('base', 'client', 'schema', 'streams', 'platform', 'net'),
+    imports: below('base', 'http-client', 'client', 'schema', 'streams', 'platform', 'net'),
     tests: below('testing'),
     entryPoints: ['/client', '/expression', '/vocabulary'],
   },
@@ -148,7 +165,18 @@ export const layers: Readonly<Record<string, Layer>> = {
   'sql-server': {
     level: 6,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'client', 'service-kit', 'sql', 'io-node', 'streams-state', 'platform'),
+    imports: below(
+      'base',
+      'http-client',
+      'http',
+      'protocol',
+      'client',
+      'service-kit',
+      'sql',
+      'io-node',
+      'streams-state',
+      'platform',
+    ),
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
@@ -200,7 +228,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   server: {
     level: 6,
     pure: false,
-    imports: below(...nodeParts, 'io-node', 'object-store', 'client', 'mirror', 'tiering'),
+    imports: below(...nodeParts, 'http-client', 'io-node', 'object-store', 'client', 'mirror', 'tiering'),
     tests: below('registry', 'platform'),
     entryPoints: ['/portable', '/test-support'],
   },
@@ -230,6 +258,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below(
       'base',
+      'http-client',
       'broker',
       'client',
       'connect',
@@ -253,6 +282,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below(
       ...nodeParts,
+      'http-client',
       'backup',
       'client',
       'connect',

@@ -92,7 +92,7 @@ async function apicurioReads(): Promise<void> {
   const steps: Step[] = []
   for (const [at, { type, schema, value: text, references: used }] of cases.entries()) {
     const body = { schemaType: type, schema, references: used }
-    const { id } = await registry.call<{ id: number }>('POST', `/subjects/read-${at}-value/versions`, body)
+    const { id } = await registry.request('registered', 'POST', `/subjects/read-${at}-value/versions`, body)
     const unsent = encodeJsonText(text, id, await registry.byId(id))
     const hex = (await bytesToSend(registry, unsent, { topic: `read-${at}`, part: 'value' })).toString('hex')
     steps.push({ type, topic: `read-${at}`, hex, ...(type === 'PROTOBUF' ? INTO_CLASS : {}) })

@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { connectRegistry } from '@ottla/base'
+import { connectRegistry } from '@ottla/http-client'
 import type { SchemaSerde } from '@ottla/schema/serdes'
 import { cacheDir, interopDir, pythonRuleModules } from '../harness/cache.ts'
 import { startChild } from '../harness/process.ts'

@@ -10,7 +10,7 @@ const home = join(root, 'packages/app/playground')
 const withoutNode: Plugin = {
   name: 'without-node',
   setup(bundler) {
-    const filter = /^(node:|@node-rs\/crc32|@platformatic\/wasm-utils)/
+    const filter = /^(node:|undici|@node-rs\/crc32|@platformatic\/wasm-utils)/
     bundler.onResolve({ filter }, ({ path }) => ({ path, namespace: 'shim' }))
     bundler.onLoad({ filter, namespace: 'shim' }, ({ path }) => ({
       // Without this binary, the checksums come from tables.

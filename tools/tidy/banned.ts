@@ -34,7 +34,7 @@ const everywhere: readonly Ban[] = [
 const inProduction: readonly Ban[] = [
   { pattern: /\bRegExp\s*\(|['"]re2js['"]/g, instead: 'Pattern of @ottla/base/pattern' },
   { pattern: /(?<!\bthis)\.(?:match|matchAll|search)\(\s*`/g, instead: 'Pattern of @ottla/base/pattern' },
-  { pattern: /\bresponse\.(?:text|json)\(\)/g, instead: 'responseText of base, which has a limit' },
+  { pattern: /\bresponse\.(?:text|json)\(\)/g, instead: 'HttpClient, which has a limit' },
   { pattern: /\breq\.(?:json|text|arrayBuffer|raw\.body)\b/g, instead: 'readBody of @ottla/http, which has limits' },
 ]
 
@@ -59,6 +59,23 @@ const owned: readonly Ban[] = [
   { pattern: /'connect\.(?:type|index)'/g, instead: 'packages/clients/schema/src/type-mapping/' },
   { pattern: /\bbytes\[0\]!? <= 1\b/g, instead: 'packages/clients/schema/src/serde/frame.ts' },
 ]
+
+/** Oxlint bans the global `fetch`, which only scope analysis can tell from the many local names. */
+const outboundRequests: readonly Ban[] = [
+  {
+    pattern:
+      /\bglobalThis\.fetch\b|'undici\b|(?:\(|import (?:\* as )?\w+(?:, \{[^}]*\})? from |\b(?:request|get|connect)\b[\w\s,]*\} from )'node:http[s2]?'/g,
+    instead: 'HttpClient of @ottla/http-client',
+  },
+  { pattern: /\.call\(\s*'(?:GET|POST|PUT|DELETE)'/g, instead: 'RegistryClient.request, which validates the response' },
+]
+
+/** Paths that may load an HTTP client of Node or undici, with the reason. */
+const sendsRequests: Readonly<Record<string, string>> = {
+  'packages/core/http-client/': 'it is the HTTP client',
+  'packages/core/http/src/forward.ts': "it relays streams verbatim between a node's own processes",
+  'packages/app/host/src/http/http2.ts': 'it loads only the server',
+}
 
 /** Files that may compile a pattern, with the reason. */
 const compilesPatterns: Readonly<Record<string, string>> = {
@@ -99,6 +116,8 @@ export function banned(files: readonly SourceFile[]): Finding[] {
     const bans = [...everywhere, ...(pure ? inPurePackages : []), ...(isChecked ? inProduction : [])]
     if (name !== null && name !== 'base' && !isTest(file.path)) bans.push(systemTopicLiteral, systemTopicSuffix)
     if (isChecked) bans.push(...owned.filter(({ instead }) => !file.path.startsWith(instead)))
+    const maySend = Object.keys(sendsRequests).some((path) => file.path.startsWith(path))
+    if (name !== null && !isTest(file.path) && !maySend) bans.push(...outboundRequests)
     for (const ban of bans) {
       for (const match of code.matchAll(ban.pattern)) {
         findings.push({

@@ -17,7 +17,6 @@ const CONNECT = 'packages/services/connect/src'
 /** Files that may inspect a message, with the reason. */
 const exempt: Readonly<Record<string, string>> = {
   'packages/app/project/src/plan/topics.ts': "Kafka's protocol names an invalid config only in the error message",
-  'packages/clients/client/src/credentials/client-credentials.ts': 'HTTPS requests report TLS alerts as EPROTO',
   'packages/clients/schema/src/protobuf/parse-error.ts': 'protobufjs reports the line only in its message',
   'packages/cluster/dispatch/src/sasl/scram.ts': 'parses SCRAM messages, not errors',
   'packages/core/io-node/src/config-resolver.ts': 'searches for secrets to redact, whatever the wording',

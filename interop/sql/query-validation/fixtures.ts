@@ -59,7 +59,7 @@ export async function deleteFixtures({ kafka, registry }: Environment): Promise<
   const { topics } = kafka.admin()
   const names = (await topics.list()).map(({ name }) => name).filter((name) => !name.startsWith('_'))
   if (names.length > 0) await topics.delete(names)
-  const subjects = await registry.call<string[]>('GET', '/subjects')
+  const subjects = await registry.request('subjects', 'GET', '/subjects')
   // A referenced subject can only be deleted after the subjects of the topics.
   const topicSubjects = subjects.filter((subject) => /-(key|value)$/.test(subject))
   for (const subject of new Set([...topicSubjects, ...subjects])) {

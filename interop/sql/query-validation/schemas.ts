@@ -10,7 +10,7 @@ export const SCHEMA_TYPES: Readonly<Record<string, string>> = {
 }
 
 export async function register(registry: RegistryClient, subject: string, body: object): Promise<number> {
-  return (await registry.call<{ id: number }>('POST', `/subjects/${encodeURIComponent(subject)}/versions`, body)).id
+  return (await registry.request('registered', 'POST', `/subjects/${encodeURIComponent(subject)}/versions`, body)).id
 }
 
 export function schemaFor(type: SqlType, { format, nulls }: Encoding): string {

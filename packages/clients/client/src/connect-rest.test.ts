@@ -5,13 +5,19 @@ import { gzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
 import { type ConnectRequest, connectRequest } from './connect-rest.ts'
 
-async function request(listener: RequestListener, options: Partial<ConnectRequest> = {}, login = ''): Promise<unknown> {
+async function request(
+  listener: RequestListener,
+  options: Partial<ConnectRequest<'names'>> = {},
+  login = '',
+): Promise<unknown> {
   const server = createServer(listener).listen(0, '127.0.0.1')
   onTestFinished(() => server.close().closeAllConnections())
   await once(server, 'listening')
   const address = `http://${login}127.0.0.1:${(server.address() as AddressInfo).port}/`
-  return await connectRequest(address, { method: 'GET', path: '/connectors', ...options }, (failure) =>
-    Object.assign(new Error(failure.reason), failure),
+  return await connectRequest(
+    address,
+    { expected: 'names', method: 'GET', path: '/connectors', ...options },
+    (failure) => Object.assign(new Error(failure.reason), failure),
   )
 }
 

@@ -1,22 +1,13 @@
 /** A client for the REST API of a Kafka Connect worker, whether Ottla's or Apache Kafka's. */
-import { responseText, webAddress } from '@ottla/base'
+import { HttpClient, HttpClientError } from '@ottla/http-client'
+import * as v from 'valibot'
+import { type ConnectResponses, responseSchemas } from './connect-responses.ts'
 
+export type { ConfigInfo, ConnectorStatus, ConnectResponses } from './connect-responses.ts'
+
+const ErrorResponse = v.object({ message: v.string() })
 /** Apache Kafka's workers abandon a request after the same time. */
 const DEFAULT_TIMEOUT_MS = 90_000
-
-interface InstanceStatus {
-  readonly state: string
-  readonly worker_id: string
-  readonly trace?: string
-}
-
-/** The response to `GET /connectors/{name}/status`. */
-export interface ConnectorStatus {
-  readonly name: string
-  readonly type: 'source' | 'sink' | 'unknown'
-  readonly connector: InstanceStatus
-  readonly tasks: readonly (InstanceStatus & { readonly id: number })[]
-}
 
 export interface ConnectFailure {
   /** UNREACHABLE includes timeouts. LOGIN_REQUIRED is a 401 for an address without credentials. */
@@ -29,7 +20,8 @@ export interface ConnectFailure {
   readonly status: number
 }
 
-export interface ConnectRequest {
+export interface ConnectRequest<Kind> {
+  readonly expected: Kind
   readonly method: string
   readonly path: string
   readonly body?: object | undefined
@@ -41,54 +33,42 @@ export interface ConnectRequest {
 }
 
 /**
- * Resolves to the JSON body, or null if it is empty. `address` may contain credentials for Basic authentication.
+ * Resolves to the validated JSON body. `address` may contain credentials for Basic authentication.
  * Rejects with the reason of `signal` if it aborts, and with the result of `errorOf` for any other failure.
  */
-export async function connectRequest<T>(
+export async function connectRequest<Kind extends keyof ConnectResponses>(
   address: string,
-  { method, path, body, authorization: header, signal, timeoutMs = DEFAULT_TIMEOUT_MS }: ConnectRequest,
+  { expected, method, path, body, authorization, signal, timeoutMs = DEFAULT_TIMEOUT_MS }: ConnectRequest<Kind>,
   errorOf: (failure: ConnectFailure) => Error,
-): Promise<T> {
-  if (!URL.canParse(address)) {
+): Promise<ConnectResponses[Kind]> {
+  if (!/^https?:\/\//i.test(address) || !URL.canParse(address)) {
     const reason = 'Kafka Connect needs an address such as http://127.0.0.1:8083'
     throw errorOf({ code: 'INVALID_URL', reason, url: '', status: 0 })
   }
-  const { url: base, authorization: embedded } = webAddress(address)
-  const authorization = header ?? embedded
-  const url = base.replace(/\/$/, '')
-  const timeout = AbortSignal.timeout(timeoutMs)
-  let status = 0
-  let text: string
-  const failure = (code: ConnectFailure['code'], reason: string): Error => errorOf({ code, reason, url, status })
+  const { origin, pathname, username } = new URL(address)
+  const url = origin + pathname.replace(/\/$/, '')
+  const headers = { 'content-type': 'application/json', authorization }
+  const http = new HttpClient({ timeoutMs, redirect: 'follow' })
   try {
-    const response = await fetch(url + path, {
+    const response = await http.send({
+      url: address,
+      path,
       method,
-      headers: { 'content-type': 'application/json', ...(authorization !== null && { authorization }) },
-      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-      ...(body !== undefined && { body: JSON.stringify(body) }),
+      headers,
+      body: body && JSON.stringify(body),
+      signal,
     })
-    status = response.status
-    text = await responseText(response)
+    const { ok, status } = response
+    if (ok && expected !== 'accepted') return response.json(responseSchemas[expected])
+    if (status === 202 || status === 204) return undefined as ConnectResponses[Kind]
+    if (ok) throw response.invalid('the response does not confirm the change')
+    const reason = response.tryJson(ErrorResponse)?.message ?? `the worker responded with ${status}`
+    const needsLogin = status === 401 && authorization === undefined && username === ''
+    throw errorOf({ code: needsLogin ? 'LOGIN_REQUIRED' : 'REJECTED', reason, url, status })
   } catch (error) {
-    signal?.throwIfAborted()
-    if (error instanceof RangeError) throw failure('INVALID_RESPONSE', error.message)
-    const { cause, message } = error as Error & { readonly cause?: Error }
-    throw failure('UNREACHABLE', timeout.aborted ? `timed out after ${timeoutMs} ms` : cause?.message || message)
-  }
-  const json = parseBody(text)
-  if (status >= 300) {
-    const reason = typeof json?.message === 'string' ? json.message : `the worker responded with ${status}`
-    throw failure(status === 401 && authorization === null ? 'LOGIN_REQUIRED' : 'REJECTED', reason)
-  }
-  if (json === undefined) throw failure('INVALID_RESPONSE', `the response is not JSON. Is ${url} a Connect worker?`)
-  return json as T
-}
-
-/** Returns undefined for a body that is not JSON, such as the error page of a proxy. */
-function parseBody(text: string): { readonly message?: unknown } | null | undefined {
-  try {
-    return text === '' ? null : (JSON.parse(text) as object | null)
-  } catch {
-    return undefined
+    if (!(error instanceof HttpClientError)) throw error
+    const { status, reason } = error
+    if (status === null) throw errorOf({ code: 'UNREACHABLE', reason, url, status: 0 })
+    throw errorOf({ code: 'INVALID_RESPONSE', reason: `${reason}. Is ${url} a Connect worker?`, url, status })
   }
 }

@@ -1,5 +1,6 @@
-import { connectRegistry, type OptionRules, option, type RegistryAddress, type RegistryConnection } from '@ottla/base'
-import { plainFetch, type ConnectionOptions as TlsOptions, tlsFetch, withDefaultAuthorities } from '@ottla/io-node'
+import { type OptionRules, option, type RegistryAddress, type RegistryConnection, splitUrls } from '@ottla/base'
+import { connectRegistry } from '@ottla/http-client'
+import { type ConnectionOptions as TlsOptions, withDefaultAuthorities } from '@ottla/io-node'
 import { checkOptions } from './check-options.ts'
 import { KafkaError } from './errors.ts'
 import { TLS_OPTIONS } from './security-options.ts'
@@ -38,12 +39,12 @@ export function registryConnection(
   checkOptions('`registry`', options, REGISTRY_OPTIONS)
   checkOptions('`registry.tls`', options.tls ?? {}, TLS_OPTIONS)
   checkOptions('`registry.authentication`', options.authentication ?? {}, AUTHENTICATION_OPTIONS)
-  const isHttps = /^https:/i.test(String(options.url))
+  const isHttps = splitUrls(String(options.url)).every((url) => /^https:/i.test(url))
   if (options.tls !== undefined && !isHttps) throw invalid('`registry.tls` needs a URL that begins with https://')
   const ca = isHttps && typeof brokerTls === 'object' ? brokerTls.ca : undefined
   const tls = ca === undefined ? options.tls : { ca: withDefaultAuthorities(ca), ...options.tls }
   try {
-    return connectRegistry(options, tls === undefined ? plainFetch : tlsFetch(withGuardedTlsCallbacks(tls)))
+    return connectRegistry(options, tls && withGuardedTlsCallbacks(tls))
   } catch (error) {
     throw invalid((error as Error).message)
   }

@@ -47,6 +47,7 @@ export { bytesToSend, encodeJsonText, encodeValue, messageNamed, type PendingWri
 export { detectSchema, headerName, namedSchema, prefix, type SchemaPayload } from './serde/frame.ts'
 export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
+export type { RegistryResponses } from './serde/registry-responses.ts'
 export type { SchemaDefinition } from './serde/serde.ts'
 export { standalone } from './standalone.ts'
 export type { MakeTime, TimeKind } from './times.ts'

@@ -1,4 +1,5 @@
-import { connectRegistry, type Logger, type RegistryConnection, silentLogger } from '@ottla/base'
+import { type Logger, type RegistryConnection, silentLogger } from '@ottla/base'
+import { connectRegistry } from '@ottla/http-client'
 import { type Awaitable, after } from './dsl/stream-steps.ts'
 import { StreamsError } from './errors.ts'
 import type { InputRecord, OutputRecord, RawRecord, StreamRecord } from './record.ts'

@@ -100,17 +100,14 @@ export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
 export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './record-size.ts'
 export {
-  connectRegistry,
   type EncryptedFields,
   type EncryptionObserver,
-  type Fetch,
   type RegistryAddress,
   type RegistryAuthentication,
   type RegistryConnection,
   type RuleDeadLetter,
   readFailureCause,
 } from './registry-connection.ts'
-export { responseText } from './response-text.ts'
 export { retainable } from './retain.ts'
 export type {
   BearerToken,
@@ -156,7 +153,7 @@ export {
   zigzagEncode,
 } from './varint.ts'
 export { VERSION } from './version.ts'
-export { isLoopback, isSecureUrl, type WebAddress, webAddress } from './web-address.ts'
+export { isLoopback, isSecureUrl, splitUrls } from './web-address.ts'
 export {
   formatKeyWindow,
   KEY_WINDOW_BYTES,

@@ -1,7 +1,5 @@
 /** Schema Registry connections, created by the client and used by serdes. */
 import type { Clock } from './clock.ts'
-import { untilAborted } from './concurrency.ts'
-import { responseText } from './response-text.ts'
 
 /** HTTP Basic authentication, or a bearer token. A function is called for each request, so it can renew the token. */
 export type RegistryAuthentication =
@@ -9,7 +7,7 @@ export type RegistryAuthentication =
   | { readonly token: string | (() => string | Promise<string>) }
 
 export interface RegistryAddress {
-  /** For example `http://localhost:8081`. It may contain a user name and a password. */
+  /** For example `http://localhost:8081`. It may contain credentials. Separate failover URLs with commas. */
   readonly url: string | URL
   readonly authentication?: RegistryAuthentication
   /** More HTTP headers for each request. */
@@ -83,54 +81,4 @@ export function readFailureCause(error: unknown): 'outage' | 'setup' | 'record' 
   if (retriable === true) return 'outage'
   const isDenied = name === 'SchemaError' && (status === 401 || status === 403)
   return isDenied || code === 'NO_REGISTRY' || code === 'NO_KEY' ? 'setup' : 'record'
-}
-
-/** The subset of `fetch` that this module uses. */
-export type Fetch = (
-  url: string,
-  request: { method: string; headers: Record<string, string>; signal: AbortSignal; body?: string },
-) => Promise<Response>
-
-const REQUEST_TIMEOUT_MS = 30_000
-
-/** Sends nothing yet. Throws TypeError if the URL or the authentication is not valid. */
-export function connectRegistry(address: RegistryAddress, send: Fetch = (...all) => fetch(...all)): RegistryConnection {
-  const given = String(address.url)
-  const parsed = /^https?:\/\//i.test(given) && URL.canParse(given) ? new URL(given) : null
-  if (parsed === null) {
-    throw new TypeError('the address of the schema registry must be a URL like http://localhost:8081')
-  }
-  const { requestTimeoutMs = REQUEST_TIMEOUT_MS, authentication = credentialsOf(parsed) } = address
-  const authorization = authentication && authorizationOf(authentication)
-  const url = `${parsed.origin}${parsed.pathname.replace(/\/$/, '')}`
-  return {
-    url,
-    kms: address.kms,
-    dlqTopics: address.dlqTopics,
-    async request(method, path, body) {
-      const signal = AbortSignal.timeout(requestTimeoutMs)
-      const headers = {
-        'content-type': 'application/vnd.schemaregistry.v1+json',
-        ...address.headers,
-        ...(authorization && { authorization: await untilAborted(Promise.resolve(authorization()), signal) }),
-      }
-      const response = await send(url + path, { method, headers, signal, ...(body !== undefined && { body }) })
-      return { status: response.status, body: await responseText(response) }
-    },
-  }
-}
-
-function credentialsOf({ username, password }: URL): RegistryAuthentication | undefined {
-  if (username === '') return undefined
-  return { username: decodeURIComponent(username), password: decodeURIComponent(password) }
-}
-
-function authorizationOf(authentication: RegistryAuthentication): () => Promise<string> | string {
-  const { username, password, token } = authentication as Readonly<Record<string, unknown>>
-  if (typeof token === 'string') return () => `Bearer ${token}`
-  if (typeof token === 'function') return async () => `Bearer ${await (token as () => Promise<string>)()}`
-  if (typeof username === 'string' && typeof password === 'string') {
-    return () => `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
-  }
-  throw new TypeError('the `authentication` of the schema registry must be `{ username, password }` or `{ token }`')
 }

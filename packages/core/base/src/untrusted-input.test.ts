@@ -1,18 +1,11 @@
 import { expect, it } from 'vitest'
 import { abridged } from './abridged.ts'
 import { hasMoreJsonValues, parseJson } from './json-numbers.ts'
-import { responseText } from './response-text.ts'
 
 it('counts the values of JSON, but nothing inside its strings', () => {
   const text = String.raw`[{"a":"\",,,[[[{{{"},1,2]`
   expect([hasMoreJsonValues(text, 4), hasMoreJsonValues(Buffer.from(text), 3)]).toEqual([false, true])
   expect(() => parseJson(`[${'{},'.repeat(600_000)}0]`)).toThrow('the JSON has more than 1000000 values')
-})
-
-it('stops reading an endless response', async () => {
-  const endless = new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(1000)) })
-  await expect(responseText(new Response(endless), 10_000)).rejects.toThrow('more than 10000 bytes')
-  expect(await responseText(new Response('é'))).toBe('é')
 })
 
 it('abridges long strings, long lists and cycles, and keeps small values', () => {

@@ -1,21 +1,6 @@
-/** A URL with its credentials split off, because `fetch` rejects URLs that contain them. */
-export interface WebAddress {
-  /** The URL without credentials. */
-  readonly url: string
-  /** Safe for messages, unlike the path and query, which may contain secrets. */
-  readonly host: string
-  /** The header for the credentials in `https://name:password@host`. null if the address has none. */
-  readonly authorization: string | null
-}
-
-/** Throws TypeError for an invalid URL. */
-export function webAddress(text: string): WebAddress {
-  const url = new URL(text)
-  const login = `${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`
-  url.username = ''
-  url.password = ''
-  const authorization = login === ':' ? null : `Basic ${Buffer.from(login).toString('base64')}`
-  return { url: url.href, host: url.host, authorization }
+/** Splits a comma-separated list of HTTP URLs. A comma within a URL, as in a password, is kept. */
+export function splitUrls(list: string): string[] {
+  return list.split(/,(?= *https?:\/\/)/i).map((url) => url.trim())
 }
 
 /**

@@ -3,8 +3,14 @@
  * method, status and headers, often lazily, inside a stream callback where the exception ends the process. All code
  * that relays a client's request or an upstream response must therefore use this module.
  */
-import type { ClientRequest, IncomingHttpHeaders, IncomingMessage, OutgoingMessage, ServerResponse } from 'node:http'
-import type { RequestOptions } from 'node:https'
+import type {
+  ClientRequest,
+  IncomingHttpHeaders,
+  IncomingMessage,
+  OutgoingMessage,
+  RequestOptions,
+  ServerResponse,
+} from 'node:http'
 import type { Readable } from 'node:stream'
 import { HttpError } from './http-error.ts'
 
@@ -31,13 +37,11 @@ const NEVER_COPIED: ReadonlySet<string> = new Set([
 const ALWAYS_END_TO_END = /^(?:host|origin|content-type|forwarded|x-forwarded-.*|sec-fetch-.*)$/
 
 /** The server that receives a forwarded request, over HTTP/1.1. */
-interface Upstream extends Pick<RequestOptions, 'agent' | 'ca' | 'createConnection'> {
-  /** Only the scheme, host and port are used. */
+interface Upstream extends Pick<RequestOptions, 'agent' | 'createConnection'> {
+  /** Only the host and port are used. */
   readonly url: string
   /** The proxy's own headers, with lower-case names. A client can neither replace nor remove them. */
   readonly headers?: Readonly<Record<string, string>>
-  /** The longest silence on the connection. Default: no limit. */
-  readonly idleTimeoutMs?: number
 }
 
 interface ForwardedRequest {
@@ -122,17 +126,13 @@ export async function proxy(
   }
 }
 
-function open({ url, headers: own, idleTimeoutMs, ...connection }: Upstream, request: ForwardedRequest): ClientRequest {
+function open({ url, headers: own, ...connection }: Upstream, request: ForwardedRequest): ClientRequest {
   const { method, path } = request
   if (method?.toUpperCase() === 'CONNECT') throw new Error('tunnels are not supported')
   checkTransferCoding(request.headers)
   // The proxy's headers also come first, because a server ignores the headers beyond its maximum count.
   const headers = { ...own, ...endToEnd(request.headers), ...own, ...framingOf(request) }
-  const client = url.startsWith('https:')
-    ? process.getBuiltinModule('node:https')
-    : process.getBuiltinModule('node:http')
-  const sent = client.request(url, { ...connection, method, path, headers, timeout: idleTimeoutMs })
-  if (idleTimeoutMs !== undefined) sent.on('timeout', () => sent.destroy(new Error(`silent for ${idleTimeoutMs} ms`)))
+  const sent = process.getBuiltinModule('node:http').request(url, { ...connection, method, path, headers })
   // A request also emits an error when it is destroyed before `transmit` listens.
   return sent.on('error', () => {})
 }

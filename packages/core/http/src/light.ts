@@ -5,4 +5,3 @@ export { type Exchange, forward, proxy, type UpstreamResponse } from './forward.
 export { HttpError } from './http-error.ts'
 export { Quota, type QuotaOwner } from './quota.ts'
 export { alreadySent, errorResponse, respond, send } from './respond.ts'
-export { tryGet } from './try-get.ts'

@@ -1,12 +1,6 @@
-import type { IncomingHttpHeaders } from 'node:http'
 import { ObjectStoreError, type ObjectStoreFailure } from '@ottla/base'
+import { type HttpResponse } from '@ottla/http-client'
 import { textOf } from './xml.ts'
-
-export interface S3Response {
-  readonly status: number
-  readonly headers: IncomingHttpHeaders
-  readonly body: Buffer
-}
 
 const MAX_REASON_CHARS = 300
 const RETRIABLE_CODES = [
@@ -35,15 +29,15 @@ const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map([
 ])
 
 /** The region of the bucket, if the response says that the request was for another one. */
-export function redirectRegionOf({ status, headers, body }: S3Response, requestRegion: string): string | undefined {
+export function redirectRegionOf({ status, headers, body }: HttpResponse, requestRegion: string): string | undefined {
   if (![301, 307, 400].includes(status)) return undefined
-  const region = String(headers['x-amz-bucket-region'] ?? textOf(body.toString(), 'Region') ?? '')
+  const region = headers['x-amz-bucket-region'] ?? textOf(body.toString(), 'Region') ?? ''
   return isRegion(region) && region !== requestRegion ? region : undefined
 }
 
 export const isRegion = (text: string): boolean => /^[\w-]{1,64}$/.test(text)
 
-export function toStoreError(description: string, response: S3Response, region: string): ObjectStoreError {
+export function toStoreError(description: string, response: HttpResponse, region: string): ObjectStoreError {
   const { status } = response
   const xml = response.body.toString()
   const code = textOf(xml, 'Code')

@@ -1,12 +1,11 @@
 import { subtle } from 'node:crypto'
-import http from 'node:http'
-import https from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ObjectStoreError } from '@ottla/base'
+import { HttpClient, HttpClientError, type HttpResponse } from '@ottla/http-client'
 import { type AwsSigner, awsSigner } from './aws.ts'
 import { Deadlines } from './deadlines.ts'
 import type { ObjectStoreOptions } from './options.ts'
-import { isRegion, redirectRegionOf, type S3Response, toStoreError } from './s3-errors.ts'
+import { isRegion, redirectRegionOf, toStoreError } from './s3-errors.ts'
 
 export interface S3Request {
   /** The prefix of error messages. */
@@ -32,16 +31,14 @@ const uriEncode = (text: string): string =>
     (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`,
   )
 
-/** Sends signed requests to one bucket. It uses `node:http`, because `fetch` copies each body several times. */
+/** Sends signed requests to one bucket. */
 export class S3Requests {
   readonly deadlines: Deadlines
   readonly #bucket: string
   readonly #options: ObjectStoreOptions
   readonly #sign: AwsSigner
-  readonly #agent: http.Agent
+  readonly #http: HttpClient
   readonly #isSecure: boolean
-  /** The inactivity timeout, short enough to leave time for a retry. */
-  readonly #idleTimeoutMs: number
   #region: string
 
   constructor(bucket: string, options: ObjectStoreOptions, timeoutMs: number) {
@@ -58,13 +55,14 @@ export class S3Requests {
     this.#region = region
     this.#sign = awsSigner(options)
     this.#isSecure = !endpoint?.startsWith('http:')
-    this.#agent = new (this.#isSecure ? https : http).Agent({ keepAlive: true, maxSockets: MAX_CONNECTIONS })
-    this.#idleTimeoutMs = Math.ceil(timeoutMs / 3)
+    // The inactivity timeout is short enough to leave time for a retry.
+    const bulk = { maxConnections: MAX_CONNECTIONS, idleTimeoutMs: Math.ceil(timeoutMs / 3) }
+    this.#http = new HttpClient({ timeoutMs: null, redirect: 'manual', bulk })
     this.deadlines = new Deadlines(timeoutMs)
   }
 
   /** Resolves only with a successful response. */
-  send(request: S3Request): Promise<S3Response> {
+  send(request: S3Request): Promise<HttpResponse> {
     return this.deadlines.run(request.description, async (signal) => {
       const headers = { ...request.headers, 'x-amz-content-sha256': await this.#payloadHash(request.body) }
       let mayHaveBeenApplied = false
@@ -88,7 +86,7 @@ export class S3Requests {
 
   close(): void {
     this.deadlines.close()
-    this.#agent.destroy()
+    this.#http.close()
   }
 
   /**
@@ -100,22 +98,33 @@ export class S3Requests {
     return Buffer.from(await subtle.digest('SHA-256', body ?? Buffer.alloc(0))).toString('hex')
   }
 
-  async #attempt(request: S3Request, region: string, signal: AbortSignal): Promise<S3Response | ObjectStoreError> {
-    const { description, method } = request
+  async #attempt(request: S3Request, region: string, signal: AbortSignal): Promise<HttpResponse | ObjectStoreError> {
+    const { description, method, body, maxBytes = MAX_XML_BYTES } = request
     const url = this.#urlOf(request, region)
-    let response: S3Response
+    let response: HttpResponse
     try {
       const headers = await this.#sign({ method, url: url.href, region, service: 's3', headers: request.headers ?? {} })
-      response = await this.#exchange(url, { ...request, headers }, signal)
+      response = await this.#http.send({ url: url.href, method, headers, body, maxBytes, signal })
     } catch (cause) {
       if (cause instanceof ObjectStoreError) return cause
-      const reason = (cause as Error).message || (cause as NodeJS.ErrnoException).code
+      // The signer's error would quote the header.
+      const { code, reason } =
+        cause instanceof HttpClientError
+          ? cause
+          : { code: 'INVALID_REQUEST', reason: 'a header or credential is invalid' }
+      if (code === 'RESPONSE_TOO_LARGE' || code === 'INVALID_REQUEST') {
+        return new ObjectStoreError('refused', `${description} failed: ${reason}`)
+      }
       const message = `${description} failed: ${url.host} cannot be reached: ${reason}. Check the endpoint and the network`
       return new ObjectStoreError('unavailable', message, { cause })
     }
     // CompleteMultipartUpload can report an error in a 200 response.
     const hasErrorBody = method === 'POST' && response.body.includes('<Error>')
-    if (response.status < 300 && !hasErrorBody) return response
+    if (response.ok && !hasErrorBody) {
+      if (isConfirmed(request, response)) return response
+      const { reason } = response.invalid(`the response of ${url.host} is not from an S3-compatible server`)
+      return new ObjectStoreError('unavailable', `${description} failed: ${reason}`)
+    }
     if (this.#options.region === undefined) this.#region = redirectRegionOf(response, region) ?? this.#region
     return toStoreError(description, response, region)
   }
@@ -133,32 +142,14 @@ export class S3Requests {
     const path = key.split('/').map(uriEncode).join('/')
     return new URL(`${protocol}//${bucket}/${path}${search.length === 0 ? '' : `?${search.join('&')}`}`)
   }
+}
 
-  #exchange(
-    url: URL,
-    { description, method, headers, body, maxBytes }: S3Request,
-    signal: AbortSignal,
-  ): Promise<S3Response> {
-    return new Promise((resolve, reject) => {
-      const options = { method, headers, agent: this.#agent, signal, timeout: this.#idleTimeoutMs }
-      const clientRequest = (this.#isSecure ? https : http).request(url, options, (response) => {
-        const status = response.statusCode!
-        const limit = status < 300 ? (maxBytes ?? MAX_XML_BYTES) : MAX_XML_BYTES
-        const chunks: Buffer[] = []
-        let size = 0
-        response.on('data', (chunk: Buffer) => {
-          size += chunk.length
-          chunks.push(chunk)
-          if (size <= limit) return
-          reject(new ObjectStoreError('refused', `${description} failed: the response has more than ${limit} bytes`))
-          clientRequest.destroy()
-        })
-        response.on('error', reject)
-        response.on('end', () => resolve({ status, headers: response.headers, body: Buffer.concat(chunks, size) }))
-      })
-      clientRequest.on('timeout', () => clientRequest.destroy(new Error(`it was silent for ${this.#idleTimeoutMs} ms`)))
-      clientRequest.on('error', reject)
-      clientRequest.end(body)
-    })
-  }
+/** Tells S3's response from a login page. The callers check those responses that are XML. */
+function isConfirmed({ method, key }: S3Request, { headers, body }: HttpResponse): boolean {
+  if (method === 'POST' || key === '') return true
+  if (method === 'DELETE') return body.length === 0
+  if (headers['etag'] === undefined) return false
+  if (method === 'PUT') return body.length === 0
+  // Web servers send an ETag too.
+  return !headers['content-type']?.startsWith('text/html') || 'x-amz-request-id' in headers
 }

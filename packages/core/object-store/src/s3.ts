@@ -136,7 +136,7 @@ export class S3Store implements ObjectStore {
         const bytes = await this.#read(target, body, { position, length: Math.min(partSize, size - position) })
         const query = { partNumber: String(index + 1), uploadId }
         const { headers } = await this.#requests.send({ ...target, method: 'PUT', query, body: bytes })
-        parts[index] = `<Part><PartNumber>${index + 1}</PartNumber><ETag>${escapeXml(headers.etag ?? '')}</ETag></Part>`
+        parts[index] = `<Part><PartNumber>${index + 1}</PartNumber><ETag>${escapeXml(headers['etag']!)}</ETag></Part>`
       }
     }
     try {

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import http from 'node:http'
-import https from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import tls from 'node:tls'
 import type { ByteRange } from '@ottla/base'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ObjectStoreOptions, openObjectStore } from './index.ts'
@@ -30,14 +30,15 @@ async function openFaultyBucket(scheme: string, faults: number, options: ObjectS
   const server = http.createServer((request, response) => {
     void buffer(request).then((body) => {
       const [status, xml] = respond(request, body)
-      response.writeHead(status).end(xml)
+      response.writeHead(status, { etag: '"1"' }).end(xml)
     })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   // The proxy terminates TLS, so the test needs no certificate.
-  const withoutTls = vi
-    .spyOn(https.Agent.prototype, 'createConnection')
-    .mockImplementation((target) => new http.Agent().createConnection(target))
+  const withoutTls = vi.spyOn(tls, 'connect').mockImplementation(() => {
+    const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
+    return socket.on('connect', () => socket.emit('secureConnect')) as tls.TLSSocket
+  })
   const endpoint = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`
   const login = { endpoint, accessKeyId: 'key', secretAccessKey: 'secret' }
   const store = await openObjectStore('s3://bucket', { ...login, partSizeBytes: PART_BYTES, ...options })

@@ -1,4 +1,5 @@
-import { connectRegistry, type RegistryConnection } from '@ottla/base'
+import { type RegistryConnection } from '@ottla/base'
+import { connectRegistry } from '@ottla/http-client'
 
 /** A service's URL, which may contain a name and a password, or its URL with the source of the user's bearer tokens. */
 export type ServiceAddress = string | { readonly url: string; readonly token: () => Promise<string> }

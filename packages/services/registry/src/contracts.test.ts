@@ -173,7 +173,7 @@ describe('a writer cannot bypass the rules', () => {
       schema: '{"type":"array","items":"Person"}',
       references: [{ name: 'Person', subject: 'inner-value', version: 1 }],
     }
-    const { id } = await client.call<{ id: number }>('POST', '/subjects/outer-value/versions', body)
+    const { id } = await client.request('registered', 'POST', '/subjects/outer-value/versions', body)
     const known = await schemaForWriter(new RegistryClient(served.url), 'outer-value', id)
     expect(() =>
       client.contracts.write({ known, message: null, data: Buffer.of(0) }, { topic: 'outer', part: 'value' }),

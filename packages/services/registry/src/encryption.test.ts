@@ -411,10 +411,9 @@ describe('per-person keys', () => {
     await declare('legacy', serde, rules(rule))
     const value = { id: 'old', email: Buffer.from('x') }
     const head = (await write(connect(), 'legacy', serde, value)).subarray(0, -29)
-    const { keys } = await client.call<{ keys: [{ kekName: string; subject: string; keyId: string }] }>(
-      'GET',
-      `/person-keys/v1/persons/${personOf('old')}`,
-    )
+    const { keys } = (await client.call('GET', `/person-keys/v1/persons/${personOf('old')}`)) as {
+      keys: [{ kekName: string; subject: string; keyId: string }]
+    }
     const [{ keyId, ...name }] = keys
     await kafka.producer().send('_ottla_person_keys', {
       key: JSON.stringify({ person: personOf('old'), ...name }),
@@ -459,8 +458,11 @@ it('lets exactly one of several racing keys win, also through two registries', a
   await clients[1]!.call('POST', '/dek-registry/v1/keks', { name: 'race', kmsType: 'local-kms', kmsKeyId: 'id' })
   const race = (path: string): Promise<PromiseSettledResult<{ encryptedKeyMaterial: string }>[]> =>
     Promise.allSettled(
-      [0, 1, 2, 3, 4, 5].map((at) =>
-        clients[at % 2]!.call<{ encryptedKeyMaterial: string }>('POST', path, { encryptedKeyMaterial: `AAA${at}` }),
+      [0, 1, 2, 3, 4, 5].map(
+        (at) =>
+          clients[at % 2]!.call('POST', path, { encryptedKeyMaterial: `AAA${at}` }) as Promise<{
+            encryptedKeyMaterial: string
+          }>,
       ),
     )
   const results = await race('/dek-registry/v1/keks/race/deks/s')

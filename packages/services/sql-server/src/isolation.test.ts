@@ -298,7 +298,7 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     const { sql, kafka, registry } = await withBob([])
     const schema = JSON.stringify({ type: 'record', name: 'P', fields: [{ name: 'text', type: 'string' }] })
     const register = async (name: string, contract: object): Promise<number> =>
-      (await registry.call<{ id: number }>('POST', `/subjects/${name}-value/versions`, { schema, ...contract })).id
+      (await registry.request('registered', 'POST', `/subjects/${name}-value/versions`, { schema, ...contract })).id
     const hide = {
       name: 'hide',
       kind: 'TRANSFORM',
@@ -381,7 +381,7 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     const { sql, kafka, registry } = await withBob([])
     const schema = JSON.stringify({ type: 'record', name: 'Payment', fields: [{ name: 'text', type: 'string' }] })
     const ruleSet = { domainRules: [{ name: 'hide', type: 'ENCRYPT', params: { 'encrypt.kek.name': 'main' } }] }
-    const { id } = await registry.call<{ id: number }>('POST', '/subjects/Payment/versions', { schema, ruleSet })
+    const { id } = await registry.request('registered', 'POST', '/subjects/Payment/versions', { schema, ruleSet })
     await sql.execute(declare('pay', 'payments').replace('json', 'avro'))
     await kafka.producer().send('payments', { value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
     await expect(rowsOf(sql, 'select * from pay', UNMASK)).rejects.toThrow('keys of Payment')

@@ -1,5 +1,5 @@
 /** The options, hints and exit codes of commands that call a Kafka Connect worker. */
-import { type ConnectFailure, connectRequest } from '@ottla/client/connect-rest'
+import { type ConnectFailure, type ConnectResponses, connectRequest } from '@ottla/client/connect-rest'
 import { defaultConnect } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
@@ -30,13 +30,14 @@ export async function workerUrl(options: WorkerOptions): Promise<string> {
   return options.url ?? serviceUrl(options, configured, 'OTTLA_CONNECT') ?? defaultConnect()
 }
 
-export async function callWorker(
+export async function callWorker<Kind extends keyof ConnectResponses>(
   options: WorkerOptions,
+  expected: Kind,
   method: string,
   path: string,
   body?: object,
-): Promise<unknown> {
-  return await connectRequest(await workerUrl(options), { method, path, body }, cliErrorOf)
+): Promise<ConnectResponses[Kind]> {
+  return await connectRequest(await workerUrl(options), { expected, method, path, body }, cliErrorOf)
 }
 
 function cliErrorOf({ code, reason, url, status }: ConnectFailure): CliError {

@@ -1,5 +1,5 @@
 /** Finds the Schema Registry of a command in `--registry`, the client properties and the environment. */
-import type { RegistryConnection } from '@ottla/base'
+import { type RegistryConnection, splitUrls } from '@ottla/base'
 import type { RegistryOptions } from '@ottla/client'
 import { REGISTRY_PROPERTY, registryConnection, registryOptionsOf } from '@ottla/client/internal'
 import { defaultRegistry } from '@ottla/host/addresses'
@@ -86,7 +86,7 @@ export function urlWithCredentials({ url, authentication, tls }: RegistryOptions
     warnOnce('this command does not apply bearer.auth.*: set basic.auth.user.info for the schema registry instead')
     return String(url)
   }
-  const parsed = new URL(url)
+  const parsed = new URL(splitUrls(String(url))[0]!)
   parsed.username = encodeURIComponent(authentication.username)
   parsed.password = encodeURIComponent(authentication.password)
   return parsed.href

@@ -26,7 +26,7 @@ export async function registryOf(options: RegistryOption): Promise<RegistryClien
 /** Users often pass a topic name, so the error for an unknown subject explains subject naming. */
 export async function versionOf(registry: RegistryClient, subject: string, version = 'latest'): Promise<StoredVersion> {
   try {
-    return await registry.call('GET', `/subjects/${encodeURIComponent(subject)}/versions/${version}`)
+    return await registry.request('version', 'GET', `/subjects/${encodeURIComponent(subject)}/versions/${version}`)
   } catch (error) {
     if (!(error instanceof SchemaError) || error.status !== 404 || /-(key|value)$/.test(subject)) throw error
     const advice = `The values of a topic have a subject such as ${subject}-value. \`ottla schema ls\` lists all subjects`

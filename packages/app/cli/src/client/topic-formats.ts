@@ -14,16 +14,17 @@ type ExpandedConnectors = Readonly<
 /** Topics whose format cannot be detected are omitted, with a warning. */
 export async function formatsOf(topics: readonly string[], options: Options): Promise<Map<string, TopicFormat>> {
   // Ignore failures: --dry-run needs no worker, and otherwise the next request reports them.
-  const [workerInfo, all] = (await Promise.all(
-    ['/', '/connectors?expand=info'].map((path) => callWorker(options, 'GET', path).catch(() => ({}))),
-  )) as [{ readonly kafka_cluster_id?: string }, ExpandedConnectors]
+  const [workerInfo, all] = await Promise.all([
+    callWorker(options, 'worker', 'GET', '/').catch(() => null),
+    callWorker(options, 'configs', 'GET', '/connectors?expand=info').catch((): ExpandedConnectors => ({})),
+  ])
   const cluster = await resolveCluster(options)
   await using kafka = new Kafka(cluster.options)
   const id = await probeBrokers(kafka, cluster.given)
     .then(async () => (await kafka.admin().cluster.describe()).clusterId)
     .catch(() => null)
   // Another cluster can have a topic with the same name.
-  const isWorkerCluster = id !== null && id === (workerInfo.kafka_cluster_id ?? id)
+  const isWorkerCluster = id !== null && id === (workerInfo?.kafka_cluster_id ?? id)
   const registry = await registryConnectionOf(options)
   const sources = {
     kafka: isWorkerCluster ? kafka : null,

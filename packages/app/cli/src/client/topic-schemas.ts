@@ -110,12 +110,9 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
 async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
   if ((await namedRegistry(options)) !== undefined) return await registryOf(options)
   const about = await new RegistryClient(defaultRegistry(), REGISTRY_PROBE_TIMEOUT_MS)
-    .call<{ readonly scope?: { readonly clusters?: Readonly<Record<string, string>> } } | null>(
-      'GET',
-      '/v1/metadata/id',
-    )
+    .request('clusterIds', 'GET', '/v1/metadata/id')
     .catch(() => null)
-  const id = about?.scope?.clusters?.['kafka-cluster']
+  const id = about?.scope.clusters['kafka-cluster']
   if (id === undefined || id !== (await kafka.admin().cluster.describe()).clusterId) return null
   return new RegistryClient(defaultRegistry())
 }

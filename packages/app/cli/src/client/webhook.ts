@@ -1,16 +1,16 @@
 /** Posts messages to a webhook, queueing undelivered ones for retry. */
-import { type WebAddress, webAddress } from '@ottla/base'
+import { HttpClient, isTransientStatus } from '@ottla/http-client'
 import { note } from './print.ts'
 
-const TIMEOUT_MS = 10_000
+const http = new HttpClient({ timeoutMs: 10_000 })
 const MAX_QUEUED = 100
 
 export class Webhook {
-  readonly #address: WebAddress
+  readonly #url: string
   #queue: readonly object[] = []
 
   constructor(url: string) {
-    this.#address = webAddress(url)
+    this.#url = url
   }
 
   /** Sends queued messages first, and stops at the first retriable failure. */
@@ -32,17 +32,14 @@ export class Webhook {
   }
 
   async #post(message: object): Promise<{ readonly reason: string; readonly isFinal: boolean } | null> {
-    const { url, authorization } = this.#address
     try {
-      const { ok, status } = await fetch(url, {
+      const { ok, status } = await http.send({
+        url: this.#url,
         method: 'POST',
-        headers: { 'content-type': 'application/json', ...(authorization === null ? {} : { authorization }) },
+        headers: { 'content-type': 'application/json' },
         body: JSON.stringify(message),
-        signal: AbortSignal.timeout(TIMEOUT_MS),
       })
-      // 408 and 429 are retriable.
-      const isFinal = status >= 400 && status < 500 && status !== 408 && status !== 429
-      return ok ? null : { reason: `HTTP ${status}`, isFinal }
+      return ok ? null : { reason: `HTTP ${status}`, isFinal: !isTransientStatus(status) }
     } catch (error) {
       return { reason: (error as Error).message, isFinal: false }
     }

@@ -24,12 +24,6 @@ interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
 type Settings = Readonly<Record<string, string>>
 
 /** Ottla workers report unknown settings in the `Warnings` group. */
-interface Validation {
-  readonly configs: readonly {
-    readonly definition: { readonly group: string; readonly documentation: string } | null
-  }[]
-}
-
 const START_TIMEOUT_MS = 15_000
 /** How long the status may still show a failure of the previous config. */
 const STALE_FAILURE_WINDOW_MS = 5000
@@ -156,7 +150,7 @@ const hasFailed = ({ state }: InstanceStatus): boolean => state === 'FAILED'
 /** The statuses of the connector and its tasks. Empty if the connector does not exist. */
 async function fetchStatuses(name: string, options: WorkerOptions): Promise<readonly InstanceStatus[]> {
   const path = `/connectors/${encodeURIComponent(name)}/status`
-  const status = (await callWorker(options, 'GET', path).catch(() => null)) as ConnectorStatus | null
+  const status = await callWorker(options, 'status', 'GET', path).catch(() => null)
   return status === null ? [] : [status.connector, ...status.tasks]
 }
 
@@ -191,11 +185,11 @@ async function putConnectorConfig(name: string, given: object, options: WorkerOp
   const config: Settings = { ...given, name }
   const path = `/connector-plugins/${encodeURIComponent(config['connector.class'] ?? '')}/config/validate`
   // The next request fails for the same reason, and reports it.
-  const checked = (await callWorker(options, 'PUT', path, config).catch(() => null)) as Validation | null
+  const checked = await callWorker(options, 'validation', 'PUT', path, config).catch(() => null)
   for (const { definition } of checked?.configs ?? []) {
     if (definition?.group === 'Warnings') process.stderr.write(`warning: ${definition.documentation}\n`)
   }
-  await callWorker(options, 'PUT', `/connectors/${encodeURIComponent(name)}/config`, config)
+  await callWorker(options, 'connector', 'PUT', `/connectors/${encodeURIComponent(name)}/config`, config)
 }
 
 /** A single connector is printed as an object that `-f` and the REST API accept. */

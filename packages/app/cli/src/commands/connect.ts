@@ -1,6 +1,5 @@
 /** `ottla connect`: starts a worker, and manages the connectors of a running one. */
 
-import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Command } from 'commander'
 import { withCluster } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
@@ -66,10 +65,7 @@ function addLs(parent: Command): void {
   withOutput(withWorker(parent.command('ls').alias('list').description('lists connectors and their states')))
     .addHelpText('after', '\nExample:\n  ottla connect ls -o json')
     .action(async (options: WorkerOptions & OutputOptions) => {
-      const all = (await callWorker(options, 'GET', '/connectors?expand=status')) as Record<
-        string,
-        { status: ConnectorStatus }
-      >
+      const all = await callWorker(options, 'statuses', 'GET', '/connectors?expand=status')
       const rows = Object.values(all).map(({ status }) => status)
       printRows(rows, options.output, {
         CONNECTOR: (row) => row.name,
@@ -87,11 +83,7 @@ function addStatus(parent: Command): void {
     .argument('<name>')
     .addHelpText('after', '\nExample:\n  ottla connect status orders')
     .action(async (name: string, options: WorkerOptions & OutputOptions) => {
-      const status = (await callWorker(
-        options,
-        'GET',
-        `/connectors/${encodeURIComponent(name)}/status`,
-      )) as ConnectorStatus
+      const status = await callWorker(options, 'status', 'GET', `/connectors/${encodeURIComponent(name)}/status`)
       const rows = [
         { part: 'connector', ...status.connector },
         ...status.tasks.map((task) => ({ part: `task ${task.id}`, ...task })),
@@ -112,7 +104,7 @@ function addAction(parent: Command, [name, done, description, method, path]: (ty
     .argument('<name>')
     .addHelpText('after', `\nExample:\n  ottla connect ${name} orders`)
     .action(async (connector: string, options: WorkerOptions) => {
-      await callWorker(options, method, `/connectors/${encodeURIComponent(connector)}${path}`)
+      await callWorker(options, 'accepted', method, `/connectors/${encodeURIComponent(connector)}${path}`)
       print(`${done} ${connector}\n`)
     })
 }

@@ -98,7 +98,7 @@ it('no file contains the key or its values after the reported deadline', { timeo
   for (const partition of [0, 2]) await producer.send('profiles', { key: 'ada', value: 'ada profile', partition })
   await producer.send('profiles', { key: 'adam', value: 'adam profile', partition: 0 })
   const path = `/person-keys/v1/keks/main/subjects/orders-value/persons/${personOf('ada')}`
-  const key = (await registry.call<{ encryptedKeyMaterial: string }>('GET', path)).encryptedKeyMaterial
+  const key = (await registry.request('personKey', 'GET', path)).encryptedKeyMaterial
   await output(
     'mirror',
     'create',

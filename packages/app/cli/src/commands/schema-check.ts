@@ -57,7 +57,7 @@ async function schemasOf(
 /** If a topic name were mistaken for a subject, any schema would pass as a first version. */
 async function refuseTopicName(name: string, options: RegistryOption): Promise<void> {
   const registry = await registryOf(options)
-  const subjects = await registry.call<string[]>('GET', '/subjects')
+  const subjects = await registry.request('subjects', 'GET', '/subjects')
   const meant = subjects.filter((one) => one === `${name}-value` || one === `${name}-key`)
   if (meant.length > 0) {
     throw new CliError(`there is no subject ${name}. Did you mean ${meant.join(' or ')}?`, { exitCode: 3 })

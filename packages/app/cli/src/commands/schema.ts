@@ -55,7 +55,7 @@ function addReadCommands(command: Command): void {
   withOutput(withRegistry(command.command('ls').description('lists the latest version of each subject'))).action(
     async (options: RegistryOption & OutputOptions) => {
       const registry = await registryOf(options)
-      const rows = await registry.call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
+      const rows = await registry.request('versions', 'GET', '/schemas?latestOnly=true')
       printRows(rows, options.output, {
         SUBJECT: (row) => row.subject,
         VERSION: (row) => row.version,
@@ -104,7 +104,8 @@ function addWriteCommands(command: Command): void {
         await checkContract({ ...body, schema: formats[body.schemaType]!.parse(body.schema, []), metadata, ruleSet })
         await registerContract(registry, subject, body, { ruleSet })
       }
-      const { id } = await registry.call<{ id: number }>(
+      const { id } = await registry.request(
+        'registered',
         'POST',
         `/subjects/${encodeURIComponent(subject)}/versions`,
         body,
@@ -127,7 +128,7 @@ function addWriteCommands(command: Command): void {
       const registry = await registryOf(options)
       const { schema: text, schemaType, references, metadata } = await versionOf(registry, subject)
       const properties = { ...metadata?.properties, 'ottla.enforce': check }
-      await registry.call('POST', `/subjects/${encodeURIComponent(subject)}/versions`, {
+      await registry.request('registered', 'POST', `/subjects/${encodeURIComponent(subject)}/versions`, {
         schema: text,
         schemaType,
         references,
@@ -142,7 +143,8 @@ function addWriteCommands(command: Command): void {
       const path = `/subjects/${encodeURIComponent(subject)}`
       await confirm(`This deletes all schemas of ${subject}`, options.yes)
       const registry = await registryOf(options)
-      const versions = await registry.call<number[]>(
+      const versions = await registry.request(
+        'numbers',
         'DELETE',
         `${path}${options.permanent === true ? '?permanent=true' : ''}`,
       )
@@ -151,7 +153,7 @@ function addWriteCommands(command: Command): void {
 }
 
 async function versionBefore(registry: RegistryClient, { subject, version }: StoredVersion): Promise<string> {
-  const all = await registry.call<number[]>('GET', `/subjects/${encodeURIComponent(subject)}/versions`)
+  const all = await registry.request('numbers', 'GET', `/subjects/${encodeURIComponent(subject)}/versions`)
   const before = all.filter((one) => one < version).at(-1)
   if (before === undefined) throw new CliError(`${subject} has only version ${version}`)
   return String(before)

@@ -48,9 +48,9 @@ export async function planErasure(kafka: Kafka, registry: RegistryClient, erasur
   const cluster = await clusterOf(kafka, registry)
   const person = personOf(erasure.id)
   const path = `/person-keys/v1/persons/${person}`
-  const found = await registry.call<PersonKeys>('GET', path)
-  const keys = await keySteps(cluster, found, () => registry.call('DELETE', path))
-  const backups = await backupSteps(kafka, erasure.backups, { topic: found.topic ?? PERSON_KEY_TOPIC, person })
+  const found = await registry.request('personKeys', 'GET', path)
+  const keys = await keySteps(cluster, found, () => registry.request('erasure', 'DELETE', path))
+  const backups = await backupSteps(kafka, erasure.backups, { topic: found.topic, person })
   const mirrors: Step = {
     kind: 'mirrors',
     place: 'mirrors of this cluster',
@@ -74,7 +74,7 @@ function emptyIfInaccessible(error: unknown): Configs {
 
 async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluster> {
   const { clusterId, brokers } = await kafka.admin().cluster.describe()
-  const { scope } = await registry.call<{ scope: { clusters: Record<string, string> } }>('GET', '/v1/metadata/id')
+  const { scope } = await registry.request('clusterIds', 'GET', '/v1/metadata/id')
   if (scope.clusters['kafka-cluster'] !== clusterId) {
     throw new CliError('the registry belongs to another cluster. Name both, with --brokers and --registry')
   }

@@ -3,7 +3,8 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { callWorker, output, removeScratch, scratchDir } from '@ottla/cli/test-support'
+import { output, removeScratch, scratchDir } from '@ottla/cli/test-support'
+import { HttpClient } from '@ottla/http-client'
 import { resolveUntrustedReferences } from '@ottla/io-node/config-providers'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -36,7 +37,18 @@ async function start(props: Record<string, string> = {}) {
   })
   return {
     url: `http://127.0.0.1:${(web.address() as AddressInfo).port}`,
-    ask: (method: string, path: string, body?: object) => callWorker(worker, method, path, body),
+    ask: async (method: string, path: string, body?: object): Promise<unknown> => {
+      const headers = { 'content-type': 'application/json' }
+      const response = await new HttpClient({ timeoutMs: null }).send({
+        url: worker.url,
+        method,
+        path,
+        headers,
+        body: JSON.stringify(body),
+      })
+      if (!response.ok) throw new Error(response.text)
+      return JSON.parse(response.text || 'null')
+    },
     untilAsked: (request: string) => vi.waitFor(() => expect(requests).toContain(request), { timeout: 30_000 }),
     stored: () => output('consume', 'connect-configs', '-e', '-b', broker.bootstrapServers),
   }

@@ -96,7 +96,7 @@ async function start() {
     registry,
     urlOf,
     register: async (user: string, body: object, subject = 'orders-value') =>
-      (await registry(user).call<{ id: number }>('POST', `/subjects/${subject}/versions`, body)).id,
+      (await registry(user).request('registered', 'POST', `/subjects/${subject}/versions`, body)).id,
     write: async (kafka: Kafka) => await serde.serialize(ADA, contextOf(kafka, 'orders')),
     read: async (kafka: Kafka, bytes: Buffer, name = 'orders') =>
       await serde.deserialize(bytes, contextOf(kafka, name)),
@@ -240,10 +240,7 @@ it('a data key decrypts nothing under another subject', async () => {
   const eve = registry('eve')
   const plant = (encryptedKeyMaterial: string) =>
     statusOf(eve.call('POST', `${DEKS}/scratch-value`, { encryptedKeyMaterial }))
-  const { encryptedKeyMaterial: stolen } = await eve.call<{ encryptedKeyMaterial: string }>(
-    'GET',
-    `${DEKS}/orders-value`,
-  )
+  const { encryptedKeyMaterial: stolen } = await eve.request('dek', 'GET', `${DEKS}/orders-value`)
   expect(await plant(stolen)).toBe(422)
   // Vault accepts several spellings of one ciphertext.
   const sealed = Buffer.alloc(60, 'key').toString('base64')
@@ -402,7 +399,8 @@ it("a saved copy of a person's wrapped key does not undo an erasure", async () =
   const context = { topic: 'orders', part: 'value', registry: connect('admin').engine.options.registry } as const
   const bytes = await avro(order.schema).serialize({ id: 'ada', email: Buffer.from(SECRET) }, context)
   const keyOf = (person: string, method: string, body?: object) =>
-    registry('eve').call<{ keyId: string; encryptedKeyMaterial: string }>(
+    registry('eve').request(
+      'personKey',
       method,
       `/person-keys/v1/keks/main/subjects/orders-value/persons/${personOf(person)}`,
       body,

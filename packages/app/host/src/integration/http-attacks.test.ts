@@ -47,17 +47,17 @@ it('S51 S52 S54 S55: Kafka Connect has the users of the cluster, and a request c
   onTestFinished(() => worker.close())
   const as = (user: string): { url: string } => ({ url: worker.url.replace('//', `//${user}@`) })
   const [admin, alice] = [as('admin:admin-secret'), as('alice:alice-secret')]
-  await expect(callWorker(worker, 'GET', '/connectors')).rejects.toThrow('http://NAME:PASSWORD@127')
-  await expect(callWorker(as('admin:wrong'), 'GET', '/connectors')).rejects.toThrow('password is wrong')
-  expect(await callWorker(alice, 'GET', '/connectors')).toEqual([])
-  await expect(callWorker(alice, 'GET', '/connectors/a')).rejects.toMatchObject({ exitCode: 3 })
-  await expect(callWorker(worker, 'GET', '/connectors')).rejects.toMatchObject({ exitCode: 4 })
-  await expect(callWorker(alice, 'DELETE', '/connectors/a')).rejects.toThrow('needs the permission WRITE')
+  await expect(callWorker(worker, 'names', 'GET', '/connectors')).rejects.toThrow('http://NAME:PASSWORD@127')
+  await expect(callWorker(as('admin:wrong'), 'names', 'GET', '/connectors')).rejects.toThrow('password is wrong')
+  expect(await callWorker(alice, 'names', 'GET', '/connectors')).toEqual([])
+  await expect(callWorker(alice, 'connector', 'GET', '/connectors/a')).rejects.toMatchObject({ exitCode: 3 })
+  await expect(callWorker(worker, 'names', 'GET', '/connectors')).rejects.toMatchObject({ exitCode: 4 })
+  await expect(callWorker(alice, 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('needs the permission WRITE')
 
   for (const name of ['node:child_process', import.meta.filename, '../plugin.js']) {
-    await expect(callWorker(admin, 'PUT', '/connectors/a/config', { 'connector.class': name })).rejects.toThrow(
-      /any class/,
-    )
+    await expect(
+      callWorker(admin, 'connector', 'PUT', '/connectors/a/config', { 'connector.class': name }),
+    ).rejects.toThrow(/any class/)
   }
   const reference = ['$', '{env:PATH}'].join('')
   const config = {
@@ -66,7 +66,7 @@ it('S51 S52 S54 S55: Kafka Connect has the users of the cluster, and a request c
     'connection.password': 'canary',
   }
   const checked = JSON.stringify(
-    await callWorker(admin, 'PUT', '/connector-plugins/JdbcSinkConnector/config/validate', config),
+    await callWorker(admin, 'validation', 'PUT', '/connector-plugins/JdbcSinkConnector/config/validate', config),
   )
   expect(checked).toContain(reference)
   expect(checked).not.toContain('canary')

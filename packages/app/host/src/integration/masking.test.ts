@@ -144,7 +144,8 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
 
   const keyTags = { schemaType: 'JSON', schema: SCHEMAS.json[1], metadata: { tags: { '$.email': ['PII'] } } }
   await topics.create({ name: 'keyed', partitions: 1 })
-  const { id } = await new RegistryClient(urlOf('admin')).call<{ id: number }>(
+  const { id } = await new RegistryClient(urlOf('admin')).request(
+    'registered',
     'POST',
     '/subjects/keyed-key/versions',
     keyTags,

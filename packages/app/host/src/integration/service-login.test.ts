@@ -110,16 +110,16 @@ it('S54: a service that logs in with a certificate needs a file of users', async
   const worker = await startWorker(options, { login: await ServiceLogin.for(options, 'connect-configs', users) })
   onTestFinished(() => worker.close())
   const as = (user: string): { url: string } => ({ url: worker.url.replace('//', `//${user}@`) })
-  await expect(callWorker(worker, 'GET', '/connectors')).rejects.toThrow('requires authentication')
+  await expect(callWorker(worker, 'names', 'GET', '/connectors')).rejects.toThrow('requires authentication')
   const log = vi.spyOn(process.stderr, 'write')
   onTestFinished(() => log.mockRestore())
   for (const wrong of ['alice:b', 'nobody:']) {
-    await expect(callWorker(as(wrong), 'GET', '/')).rejects.toThrow('is wrong')
+    await expect(callWorker(as(wrong), 'worker', 'GET', '/')).rejects.toThrow('is wrong')
   }
   expect(log.mock.calls.join()).toMatch(/a login failed principal=User:alice .*a login failed principal="" /s)
-  expect(await callWorker(as('bob:b'), 'GET', '/connectors')).toEqual([])
-  await expect(callWorker(as('bob:b'), 'DELETE', '/connectors/a')).rejects.toThrow('may only read')
-  await expect(callWorker(as('alice:a,b'), 'DELETE', '/connectors/a')).rejects.toThrow('not found')
+  expect(await callWorker(as('bob:b'), 'names', 'GET', '/connectors')).toEqual([])
+  await expect(callWorker(as('bob:b'), 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('may only read')
+  await expect(callWorker(as('alice:a,b'), 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('not found')
 })
 
 it('S54: a worker for other machines needs TLS and users, and says when it is ready', async () => {
@@ -168,17 +168,18 @@ it('a connector with its own sasl.jaas.config has only the permissions of this u
   }
   const worker = await startWorker(options, { props: { 'security.protocol': 'SASL_PLAINTEXT' } })
   onTestFinished(() => worker.close())
-  await callWorker(worker, 'PUT', '/connectors/a/config', {
+  await callWorker(worker, 'connector', 'PUT', '/connectors/a/config', {
     'connector.class': 'Datagen',
     quickstart: 'users',
     'kafka.topic': 'users',
     'producer.override.sasl.jaas.config': 'PlainLoginModule required username="alice" password="alice-secret";',
   })
-  const status = async (): Promise<string> => JSON.stringify(await callWorker(worker, 'GET', '/connectors/a/status'))
+  const status = async (): Promise<string> =>
+    JSON.stringify(await callWorker(worker, 'status', 'GET', '/connectors/a/status'))
   await vi.waitFor(async () => expect(await status()).toMatch(/FAILED.*users/), { timeout: 30_000, interval: 20 })
   await using kafka = new Kafka(options)
   await kafka.admin().acls.create({ resource: 'topic', name: 'users', principal: 'User:alice', operation: 'write' })
-  await callWorker(worker, 'POST', '/connectors/a/tasks/0/restart')
+  await callWorker(worker, 'accepted', 'POST', '/connectors/a/tasks/0/restart')
   const end = async (): Promise<number> => (await kafka.admin().offsets.list('users', 'end'))[0]!.offset
   await vi.waitFor(async () => expect(await end()).toBeGreaterThan(0), { timeout: 30_000, interval: 20 })
 })

@@ -117,7 +117,7 @@ it('does not reveal the end of a tagged key as a window', async () => {
   const fields = [{ name: 'account', type: 'bytes', 'confluent:tags': ['PII'] }]
   const schema = JSON.stringify({ type: 'record', name: 'Key', fields })
   const registry = new RegistryClient(cluster.registryUrl)
-  const { id } = await registry.call<{ id: number }>('POST', '/subjects/tagged-key/versions', { schema })
+  const { id } = await registry.request('registered', 'POST', '/subjects/tagged-key/versions', { schema })
   const key = Buffer.concat([prefix({ id }, null), Buffer.from('100000000000003039', 'hex')])
   await kafka.producer().send('tagged', { key, value: '1' })
   const url = await consoleUrl('tagged')

@@ -1,7 +1,7 @@
 import { HIDDEN } from '@ottla/base'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError } from '@ottla/client'
-import { type ConnectFailure, connectRequest } from '@ottla/client/connect-rest'
+import { type ConnectFailure, type ConnectResponses, connectRequest } from '@ottla/client/connect-rest'
 import { TopicStore, topicRights } from '@ottla/platform'
 import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredConnector, type Project, REGISTRY_URL_PLACEHOLDER } from '../read/project.ts'
@@ -9,18 +9,15 @@ import type { Draft } from './types.ts'
 
 type Props = Readonly<Record<string, string>>
 
-interface Validation {
-  readonly configs: readonly { readonly value: { readonly name: string; readonly errors: readonly string[] } | null }[]
-}
-
 export async function planConnectors({ connectors, sections }: Project, draft: Draft): Promise<void> {
   const isPruned = draft.prune === true && sections.has('connectors')
   if (connectors.length === 0 && !isPruned) return
-  const existing = await callWorker<string[]>(draft, 'GET', '/connectors')
+  const existing = await callWorker(draft, 'names', 'GET', '/connectors')
   for (const connector of connectors) await planConnector(connector, existing.includes(connector.name), draft)
   for (const name of isPruned ? existing : []) {
     if (connectors.some((one) => one.name === name)) continue
-    const apply = (): Promise<unknown> => callWorker(draft, 'DELETE', `/connectors/${encodeURIComponent(name)}`)
+    const apply = (): Promise<unknown> =>
+      callWorker(draft, 'accepted', 'DELETE', `/connectors/${encodeURIComponent(name)}`)
     draft.changes.push({ action: 'delete', kind: 'connector', name, details: [], apply })
   }
 }
@@ -37,12 +34,13 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
   const withoutSecrets = (text: string): string => secrets.reduce((all, secret) => all.replaceAll(secret, HIDDEN), text)
   const type = desired['connector.class']!
   const details = exists
-    ? await diffConfigs(connector, desired, await callWorker<Props>(draft, 'GET', path), draft)
+    ? await diffConfigs(connector, desired, await callWorker(draft, 'config', 'GET', path), draft)
     : [`connector.class: ${type}`]
   if (details.length === 0) return
   try {
-    const checked = await callWorker<Validation>(
+    const checked = await callWorker(
       draft,
+      'validation',
       'PUT',
       `/connector-plugins/${encodeURIComponent(type)}/config/validate`,
       desired,
@@ -56,7 +54,7 @@ async function planConnector(connector: DeclaredConnector, exists: boolean, draf
     draft.problems.push(`${location}: connector ${name}: ${withoutSecrets(messageOf(error))}`)
   }
   const apply = (): Promise<unknown> =>
-    callWorker(draft, 'PUT', path, desired).catch((error: unknown) => {
+    callWorker(draft, 'connector', 'PUT', path, desired).catch((error: unknown) => {
       throw new ProjectError([withoutSecrets(messageOf(error))])
     })
   draft.changes.push({ action: exists ? 'update' : 'create', kind: 'connector', name, details, apply })
@@ -96,8 +94,14 @@ async function storedConfig(name: string, { kafka }: Draft): Promise<Props | nul
   return (await store.read()).get(name) ?? null
 }
 
-async function callWorker<T>({ connectUrl }: Draft, method: string, path: string, body?: object): Promise<T> {
-  return await connectRequest(connectUrl, { method, path, body }, errorOf)
+async function callWorker<Kind extends keyof ConnectResponses>(
+  { connectUrl }: Draft,
+  expected: Kind,
+  method: string,
+  path: string,
+  body?: object,
+): Promise<ConnectResponses[Kind]> {
+  return await connectRequest(connectUrl, { expected, method, path, body }, errorOf)
 }
 
 function errorOf({ code, reason, url, status }: ConnectFailure): Error {

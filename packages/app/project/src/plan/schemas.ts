@@ -5,10 +5,6 @@ import type { Project } from '../read/project.ts'
 import type { DeclaredSchema, Level } from '../read/schemas.ts'
 import type { Draft } from './types.ts'
 
-interface Config {
-  readonly compatibilityLevel?: Level
-}
-
 export async function planSchemas(project: Project, draft: Draft, keptTopics: ReadonlySet<string>): Promise<void> {
   const isPruned = draft.prune === true && project.sections.has('schemas')
   if (project.schemas.length === 0 && !isPruned) return
@@ -20,12 +16,12 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
     const topic = subject.replace(/-(key|value)$/, '')
     return project.schemas.some((one) => one.subject === subject) || keptTopics.has(topic) || isManagedTopic(topic)
   }
-  for (const subject of await registry.call<string[]>('GET', '/subjects')) {
+  for (const subject of await registry.request('subjects', 'GET', '/subjects')) {
     if (isKept(subject)) continue
     if (await subjects.isReferenced(subject)) {
       draft.notes.push(`schema ${subject} stays, because another one refers to it`)
     } else {
-      const apply = (): Promise<unknown> => registry.call('DELETE', pathOf(subject))
+      const apply = (): Promise<unknown> => registry.request('numbers', 'DELETE', pathOf(subject))
       draft.changes.push({ action: 'delete', kind: 'schema', name: subject, details: [], apply })
     }
   }
@@ -56,11 +52,11 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
       : []),
   ]
   const apply = async (): Promise<void> => {
-    if (isNewLevel) await registry.call('PUT', config, { compatibility })
+    if (isNewLevel) await registry.request('changedLevel', 'PUT', config, { compatibility })
     if (contract !== undefined && (found === null || changed.length > 0)) {
       await registerContract(registry, subject, (await subjects.bodyOf(declared)) as StoredVersion, contract)
     } else if (found === null) {
-      await registry.call('POST', `${pathOf(subject)}/versions`, await subjects.bodyOf(declared))
+      await registry.request('registered', 'POST', `${pathOf(subject)}/versions`, await subjects.bodyOf(declared))
     }
   }
   const action = latest === undefined ? 'create' : 'update'
@@ -83,18 +79,19 @@ export class Subjects {
   }
 
   async versions(subject: string): Promise<number[]> {
-    return (await orNull(this.registry.call<number[]>('GET', `${pathOf(subject)}/versions`))) ?? []
+    return (await orNull(this.registry.request('numbers', 'GET', `${pathOf(subject)}/versions`))) ?? []
   }
 
   async ownLevel(subject: string): Promise<Level | undefined> {
-    const config = await orNull(this.registry.call<Config>('GET', `/config/${encodeURIComponent(subject)}`))
+    const config = await orNull(this.registry.request('config', 'GET', `/config/${encodeURIComponent(subject)}`))
     return config?.compatibilityLevel
   }
 
   /** `(LEVEL): reasons` if the schema cannot follow these versions. Otherwise null. */
   async refusal(declared: DeclaredSchema, versions: number[], ownLevel: Level | undefined): Promise<string | null> {
     const { compatibility } = declared
-    const level = compatibility ?? ownLevel ?? (await this.registry.call<Config>('GET', '/config')).compatibilityLevel!
+    const level =
+      compatibility ?? ownLevel ?? (await this.registry.request('globalConfig', 'GET', '/config')).compatibilityLevel
     const isNewLevel = compatibility !== undefined && compatibility !== ownLevel
     const reasons = await this.#problems(declared, versions, level, isNewLevel)
     return reasons === null ? null : `(${level}): ${reasons}${adviceFor(reasons)}`
@@ -115,10 +112,10 @@ export class Subjects {
     const body = await this.bodyOf(declared)
     if (body === null) return null
     // The latest version may differ only in its metadata, for example after `ottla schema enforce`.
-    const latest = await orNull(this.registry.call<StoredVersion>('GET', `${path}/versions/latest`))
+    const latest = await orNull(this.registry.request('version', 'GET', `${path}/versions/latest`))
     if (latest === null) return null
     if (latest.schema === declared.schema.text && declared.references.length === 0) return latest.version
-    return (await orNull(this.registry.call<StoredVersion>('POST', path, body)))?.version ?? null
+    return (await orNull(this.registry.request('version', 'POST', path, body)))?.version ?? null
   }
 
   /** Checks compatibility locally if the registry does not have the new level or a reference yet. */
@@ -132,7 +129,7 @@ export class Subjects {
     const body = isNewLevel ? null : await this.bodyOf(declared)
     if (body !== null) {
       const path = `/compatibility${pathOf(subject)}/versions?verbose=true`
-      const found = await this.registry.call<{ is_compatible: boolean; messages?: string[] }>('POST', path, body)
+      const found = await this.registry.request('compatibility', 'POST', path, body)
       return found.is_compatible ? null : (found.messages ?? []).join('; ')
     }
     const compared = level.endsWith('TRANSITIVE') ? versions.toReversed() : versions.slice(-1)
@@ -148,7 +145,7 @@ export class Subjects {
 
   async isReferenced(subject: string): Promise<boolean> {
     for (const version of await this.versions(subject)) {
-      const ids = await this.registry.call<number[]>('GET', `${pathOf(subject)}/versions/${version}/referencedby`)
+      const ids = await this.registry.request('numbers', 'GET', `${pathOf(subject)}/versions/${version}/referencedby`)
       if (ids.length > 0) return true
     }
     return false

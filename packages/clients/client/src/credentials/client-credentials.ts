@@ -1,7 +1,9 @@
 /** The OAuth 2.0 client credentials grant (RFC 6749, section 4.4) for SASL/OAUTHBEARER (KIP-768). */
-import { type Clock, type OauthBearerOptions, responseText } from '@ottla/base'
-import { NodeClock, type ConnectionOptions as TlsOptions, unpooledFetch } from '@ottla/io-node'
+import { type Clock, type OauthBearerOptions } from '@ottla/base'
+import { basicAuthorization, HttpClient, type HttpClientError, isTransientStatus } from '@ottla/http-client'
+import { NodeClock, type ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { checkClientCredentialsOptions } from '../security-options.ts'
+import { withGuardedTlsCallbacks } from '../tls-callbacks.ts'
 import { type IssuedToken, permanentTokenError, TokenCache, transientTokenError } from './token-cache.ts'
 
 export interface ClientCredentialsOptions {
@@ -30,9 +32,6 @@ const TOKEN_SYNTAX = /^[!-~]+$/
 /** Nothing else of a response is reported: it may echo the secret, or come from a server that issues no tokens. */
 const STANDARD_ERROR =
   /^(?:invalid_(?:request|client|grant|scope|target)|unauthorized_client|unsupported_grant_type|access_denied|temporarily_unavailable)$/
-const TLS_FAILURE = /CERT|^UNABLE_TO_|^ERR_SSL_|^EPROTO$/
-/** An overloaded or restarting server. Node reports the alert only in the message. */
-const TRANSIENT_TLS_FAILURE = /alert internal error|unexpected eof/
 
 /**
  * Returns the `sasl` option for OAUTHBEARER with client credentials (KIP-768). All clients that use the result share
@@ -51,14 +50,16 @@ export function oauthClientCredentials(options: ClientCredentialsOptions): Oauth
 
 async function fetchToken(options: ClientCredentialsOptions, clock: Clock): Promise<IssuedToken> {
   const endpoint = `the OAuth token endpoint at ${new URL(options.tokenEndpointUrl).host}`
-  const { status, body } = await post(options).catch((error: Error) => {
+  const { status, text } = await post(options).catch((error: HttpClientError) => {
+    // The status alone classifies an oversized response, such as a proxy's error page.
+    if (error.code === 'RESPONSE_TOO_LARGE') return { status: error.status!, text: '' }
     throw requestError(endpoint, error)
   })
-  const { access_token: value, expires_in: expiresIn, error: errorCode } = parseObject(body)
+  const { access_token: value, expires_in: expiresIn, error: errorCode } = parseObject(text)
   if (status >= 300) {
     const code = typeof errorCode === 'string' && STANDARD_ERROR.test(errorCode) ? ` (${errorCode})` : ''
     const message = `${endpoint} responded with status ${status}${code}.`
-    if (status === 408 || status === 429 || status >= 500 || errorCode === 'temporarily_unavailable') {
+    if (isTransientStatus(status) || errorCode === 'temporarily_unavailable') {
       throw transientTokenError(message)
     }
     throw permanentTokenError(`${message} Check its URL, the client ID, the client secret and the scope.`)
@@ -69,35 +70,31 @@ async function fetchToken(options: ClientCredentialsOptions, clock: Clock): Prom
   return { value, lifetimeMs: lifetimeMsOf(value, expiresIn, clock.now()) }
 }
 
-async function post(options: ClientCredentialsOptions): Promise<{ status: number; body: string }> {
+async function post(options: ClientCredentialsOptions): Promise<{ status: number; text: string }> {
   const { clientId, clientSecret, scope, requestTimeoutMs = REQUEST_TIMEOUT_MS } = options
   const encode = options.urlEncodeCredentials === true ? encodeURIComponent : String
-  const response = await unpooledFetch(options.tls ?? {})(options.tokenEndpointUrl, {
+  // Each request gets a new connection, which the server cannot have closed while it was idle.
+  const tls = withGuardedTlsCallbacks(options.tls ?? {})
+  return await new HttpClient({ timeoutMs: requestTimeoutMs, tls, redirect: 'manual' }).send({
+    url: options.tokenEndpointUrl,
     method: 'POST',
     headers: {
       accept: 'application/json',
-      authorization: `Basic ${Buffer.from(`${encode(clientId)}:${encode(clientSecret)}`).toString('base64')}`,
+      authorization: basicAuthorization(encode(clientId), encode(clientSecret)),
       'content-type': 'application/x-www-form-urlencoded',
-      'user-agent': 'ottla',
     },
     body: new URLSearchParams({ grant_type: 'client_credentials', ...(scope && { scope }) }).toString(),
-    signal: AbortSignal.timeout(requestTimeoutMs),
+    maxBytes: MAX_RESPONSE_BYTES,
   })
-  const body = await responseText(response, MAX_RESPONSE_BYTES).catch((error: unknown) => {
-    // The status alone classifies an oversized response, such as a proxy's error page.
-    if (error instanceof RangeError) return ''
-    throw error
-  })
-  return { status: response.status, body }
 }
 
-function requestError(endpoint: string, error: Error): Error {
-  const { code = 'no valid response', message } = (error.cause ?? error) as Error & { readonly code?: string }
-  if (TLS_FAILURE.test(code) && !TRANSIENT_TLS_FAILURE.test(message)) {
+function requestError(endpoint: string, { code, reason }: HttpClientError): Error {
+  if (code === 'INVALID_REQUEST') return permanentTokenError(`${endpoint} cannot be used: ${reason}.`)
+  if (code === 'TLS_FAILED') {
     const advice = 'If it uses a private certificate authority, add that to the trusted certificates.'
-    return permanentTokenError(`the TLS handshake with ${endpoint} failed (${code}). ${advice}`)
+    return permanentTokenError(`the TLS handshake with ${endpoint} failed (${reason}). ${advice}`)
   }
-  return transientTokenError(`${endpoint} is unreachable (${code === 'ABORT_ERR' ? 'timeout' : code}).`)
+  return transientTokenError(`${endpoint} is unreachable (${code === 'TIMED_OUT' ? 'timeout' : reason}).`)
 }
 
 /** Brokers go by a JWT's `exp`. If that has already passed, the local clock is probably wrong, so it is disregarded. */

@@ -1,5 +1,6 @@
 /** The Schema Registry properties of Confluent's serializers. */
 import type { OauthBearerOptions, RegistryAuthentication, SaslOptions } from '@ottla/base'
+import { splitUrls } from '@ottla/base'
 import { type ConnectionOptions as TlsOptions, withDefaultAuthorities } from '@ottla/io-node'
 import { oauthClientCredentials } from '../credentials/client-credentials.ts'
 import type { RegistryOptions } from '../registry.ts'
@@ -13,7 +14,7 @@ const HEADERS = {
 }
 
 /**
- * Resolves to undefined without `schema.registry.url`. Of several URLs, the first is used. `sasl` is the brokers'
+ * Resolves to undefined without `schema.registry.url`. Further URLs serve for failover. `sasl` is the brokers'
  * login, which the properties can inherit. Only for trusted properties. Throws a KafkaError INVALID_ARGUMENT.
  */
 export async function registryOptionsOf(
@@ -22,9 +23,9 @@ export async function registryOptionsOf(
 ): Promise<RegistryOptions | undefined> {
   const own = [...all].filter(([name]) => REGISTRY_PROPERTY.test(name))
   const properties = new PropertyReader(own.map(([name, value]) => [name.replace(/^schema\.registry\./, ''), value]))
-  const url = properties.take('url')?.split(',')[0]!.trim()
+  const url = properties.take('url')
   if (url === undefined) return undefined
-  if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
+  if (!splitUrls(url).every((server) => /^https?:\/\//i.test(server) && URL.canParse(server))) {
     throw invalid('the address of the schema registry must be a URL like http://localhost:8081')
   }
   const tls = await tlsOf(properties)

@@ -23,7 +23,7 @@ export async function migrationOf(
   const from = to === undefined ? undefined : (await client.find(subject, writer, true))?.version
   if (from === undefined || to === undefined || from === to) return null
   const path = `/subjects/${encodeURIComponent(subject)}/versions`
-  const versions = await client.call<number[]>('GET', `${path}?deleted=true`)
+  const versions = await client.request('numbers', 'GET', `${path}?deleted=true`)
   const between = versions
     .filter((one) => one > Math.min(from, to) && one <= Math.max(from, to))
     .toSorted((a, b) => (from < to ? a - b : b - a))
@@ -68,7 +68,7 @@ async function ownRules(
   const before = versions.findLast((one) => one < version)
   const rulesOf = async (number: number): Promise<Rule[]> =>
     rulesFor(
-      (await client.cached<KnownSchema>(`${path}/${number}?deleted=true`)).ruleSet ?? undefined,
+      (await client.cachedVersion(`${path}/${number}?deleted=true`)).ruleSet ?? undefined,
       isUp ? 'UPGRADE' : 'DOWNGRADE',
     )
   const own = await rulesOf(version)

@@ -45,11 +45,11 @@ export async function registerContract(
     await resolveKek(client, parseSettings(rule), true)
   }
   const body = { schema, schemaType, references, ruleSet, metadata: tags && { ...latest?.metadata, tags } }
-  const same = await client.call<StoredVersion>('POST', path, body).catch(orNull)
+  const same = await client.request('version', 'POST', path, body).catch(orNull)
   if (same === null || same.version !== latest?.version) {
     // Without a number, the registry would return an older version with this content, and the latest would stay.
-    const all = same === null ? null : await client.call<number[]>('GET', `${path}/versions?deleted=true`)
-    await client.call('POST', `${path}/versions`, { ...body, version: all && all.at(-1)! + 1 })
+    const all = same === null ? null : await client.request('numbers', 'GET', `${path}/versions?deleted=true`)
+    await client.request('registered', 'POST', `${path}/versions`, { ...body, version: all && all.at(-1)! + 1 })
   }
   await createDataKeys(client, subject).catch((error: unknown) => {
     // The owner may have no access to the KMS here. A producer's error then names the command that creates the keys.

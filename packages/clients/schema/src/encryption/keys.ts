@@ -7,6 +7,7 @@ import type { RegistryConnection } from '@ottla/base'
 import { whenReady } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
+import type { RegistryResponses } from '../serde/registry-responses.ts'
 import { decrypt, encrypt, extractKey, newKeyMaterial } from './cipher.ts'
 import {
   type Environment,
@@ -29,22 +30,9 @@ const PERSON_KEY_BYTES = 32
 /** By its length, the registry tells a wrapped seed from the plain keys that earlier builds have wrapped. */
 const PERSON_SEED_BYTES = 33
 
-interface StoredKek {
-  readonly kmsType: string
-  readonly kmsKeyId: string
-}
-
-interface StoredDek {
-  readonly version: number
-  readonly encryptedKeyMaterial: string
-  readonly ts: number
-}
-
-/** Without `keyId`, there is no such key. */
-interface StoredPersonKey {
-  readonly keyId?: string
-  readonly encryptedKeyMaterial: string
-}
+type StoredKek = RegistryResponses['kek']
+type StoredDek = RegistryResponses['dek']
+type StoredPersonKey = RegistryResponses['personKey']
 
 export interface Dek {
   readonly version: number
@@ -139,10 +127,10 @@ export class Keys {
     const dek = this.forWriting(settings, subject)
     const path = `${personsPath(settings, subject)}/persons/${person}`
     const load = async (): Promise<PersonKey | null> => {
-      let stored = await this.#client.call<StoredPersonKey>('GET', path)
+      let stored = await this.#client.request('optionalPersonKey', 'GET', path)
       if (stored.keyId === undefined) {
         const encryptedKeyMaterial = encrypt(wrappingKeyOf(dek), randomBytes(PERSON_SEED_BYTES)).toString('base64')
-        stored = await this.#client.call<StoredPersonKey>('POST', path, { encryptedKeyMaterial })
+        stored = await this.#client.request('personKey', 'POST', path, { encryptedKeyMaterial })
       }
       return unwrapPersonKey(stored, dek)
     }
@@ -153,7 +141,7 @@ export class Keys {
   byId(settings: Settings, subject: string, id: Buffer): PersonKey | null {
     const path = `${personsPath(settings, subject)}/keys/${id.toString('hex')}`
     const load = async (): Promise<PersonKey | null> => {
-      const stored = await this.#client.call<StoredPersonKey>('GET', path)
+      const stored = await this.#client.request('optionalPersonKey', 'GET', path)
       if (stored.keyId !== undefined) {
         return unwrapPersonKey(stored, await whenReady(() => this.forReading(settings, subject, 1)))
       }
@@ -181,7 +169,7 @@ export class Keys {
     // Another writer may win the race. The stored key is authoritative.
     const created = await nullOnStatus(
       409,
-      this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${encodeSegment(subject)}`, body),
+      this.#client.request('dek', 'POST', `${kekPath(kekName)}/deks/${encodeSegment(subject)}`, body),
     ).catch((error: unknown) => {
       if (!(error instanceof SchemaError) || error.status !== 403) throw error
       const remedy = `A user with ALTER_CONFIGS for the topic must run: ottla schema keys ${subject}`
@@ -206,7 +194,7 @@ export class Keys {
     deleted: boolean,
   ): Promise<StoredDek | null> {
     const path = `${kekPath(kekName)}/deks/${encodeSegment(subject)}/versions/${version}?algorithm=${algorithm}&deleted=${deleted}`
-    return nullOnStatus(404, this.#client.call<StoredDek>('GET', path))
+    return nullOnStatus(404, this.#client.request('dek', 'GET', path))
   }
 
   async #unwrapDek(
@@ -235,11 +223,11 @@ export async function resolveKek(
   createIfMissing: boolean,
 ): Promise<StoredKek> {
   const find = (): Promise<StoredKek | null> =>
-    nullOnStatus(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!createIfMissing}`))
+    nullOnStatus(404, client.request('kek', 'GET', `${kekPath(name)}?deleted=${!createIfMissing}`))
   let kek = await find()
   if (kek === null && createIfMissing && kmsType !== undefined && kmsKeyId !== undefined) {
     const body = { name, kmsType, kmsKeyId, shared: false }
-    kek = (await nullOnStatus(409, client.call<StoredKek>('POST', '/dek-registry/v1/keks', body))) ?? (await find())
+    kek = (await nullOnStatus(409, client.request('kek', 'POST', '/dek-registry/v1/keks', body))) ?? (await find())
   }
   if (kek === null) {
     const advice = createIfMissing ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''

@@ -2,7 +2,9 @@
  * Wraps and unwraps data keys. Schema authors control the key id, so only the client's environment may determine which
  * host receives credentials.
  */
-import { type ObjectStoreError, responseText } from '@ottla/base'
+import { type ObjectStoreError } from '@ottla/base'
+import { HttpClient, type HttpClientError, isTransientStatus, type ResponseSchema } from '@ottla/http-client'
+import * as v from 'valibot'
 import { SchemaError } from '../format.ts'
 import { decrypt, encrypt } from './cipher.ts'
 import { createHash, type Environment, hkdfSync } from './environment.ts'
@@ -13,7 +15,7 @@ export interface Kms {
   unwrap(wrapped: Buffer): Promise<Buffer>
 }
 
-const TIMEOUT_MS = 10_000
+const http = new HttpClient({ timeoutMs: 10_000, redirect: 'manual' })
 
 /** Throws SchemaError if the environment does not allow this key. */
 export function createKms(type: string, keyId: string, env: Environment): Kms {
@@ -66,8 +68,9 @@ function vaultKms(keyId: string, env: Environment): Kms {
     ...(namespace ? { 'x-vault-namespace': namespace } : {}),
   }
   const call = async (action: string, body: object, responseField: string): Promise<string> => {
-    const found = await post('Vault', `${trustedOrigin}/v1/${mount}${action}/${name}`, headers, JSON.stringify(body))
-    return requireString((found as { readonly data?: unknown } | null)?.data, responseField)
+    const request = { url: `${trustedOrigin}/v1/${mount}${action}/${name}`, headers, body: JSON.stringify(body) }
+    const { data } = await post('Vault', request, v.object({ data: v.object({ [responseField]: v.string() }) }))
+    return data[responseField]!
   }
   return {
     wrap: async (plain) => Buffer.from(await call('encrypt', { plaintext: plain.toString('base64') }, 'ciphertext')),
@@ -109,7 +112,8 @@ function awsKms(arn: string, env: Environment): Kms {
         throw new SchemaError('ENCRYPTION_FAILED', message, null, retriable)
       },
     )
-    return Buffer.from(requireString(await post('AWS KMS', url, signed, body), responseField), 'base64')
+    const response = await post('AWS KMS', { url, headers: signed, body }, v.object({ [responseField]: v.string() }))
+    return Buffer.from(response[responseField]!, 'base64')
   }
   return {
     wrap: (plain) => call('Encrypt', 'Plaintext', plain, 'CiphertextBlob'),
@@ -117,37 +121,18 @@ function awsKms(arn: string, env: Environment): Kms {
   }
 }
 
-function requireString(body: unknown, name: string): string {
-  const value = (body as Readonly<Record<string, unknown>> | null | undefined)?.[name]
-  if (typeof value !== 'string') throw new SchemaError('ENCRYPTION_FAILED', `the response of the KMS has no ${name}`)
-  return value
-}
-
-async function post(
+async function post<T>(
   kms: string,
-  url: string,
-  headers: Readonly<Record<string, string>>,
-  body: string,
-): Promise<unknown> {
-  const where = `${kms} at ${new URL(url).origin}`
-  let [status, text] = [0, '']
-  try {
-    // A redirect would take the token to another host.
-    const response = await fetch(url, {
-      method: 'POST',
-      headers,
-      body,
-      redirect: 'manual',
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    })
-    ;[status, text] = [response.status, await responseText(response)]
-  } catch (error) {
-    // The message of a wrong header would quote the token.
-    const { cause, name } = error as Error & { readonly cause?: { readonly code?: string } }
-    throw new SchemaError('ENCRYPTION_FAILED', `${where} does not respond (${cause?.code ?? name})`, null, true)
-  }
+  request: { readonly url: string; readonly headers: Readonly<Record<string, string>>; readonly body: string },
+  schema: ResponseSchema<T>,
+): Promise<T> {
+  const where = `${kms} at ${new URL(request.url).origin}`
+  const response = await http.send({ ...request, method: 'POST' }).catch(({ reason }: HttpClientError) => {
+    throw new SchemaError('ENCRYPTION_FAILED', `${where} does not respond (${reason})`, null, true)
+  })
+  const { status, text } = response
   if (status !== 200) {
-    const isRetriable = status >= 500 || status === 429 || text.includes('ThrottlingException')
+    const isRetriable = isTransientStatus(status) || text.includes('ThrottlingException')
     throw new SchemaError(
       'ENCRYPTION_FAILED',
       `${where} refuses: ${text.trim().slice(0, 300)} (${status})`,
@@ -155,9 +140,7 @@ async function post(
       isRetriable,
     )
   }
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    throw new SchemaError('ENCRYPTION_FAILED', `${where} does not respond with JSON`)
-  }
+  const result = response.tryJson(schema)
+  if (result !== undefined) return result
+  throw new SchemaError('ENCRYPTION_FAILED', `${where} returned no key. Check its address and any proxy`, null, true)
 }

@@ -94,7 +94,7 @@ it('without a schema, the name counts at each depth, and what has no fields or i
 it('a registry failure keeps existing masks and hides topics with unknown tags', async () => {
   let [now, isUp] = [0, false]
   const client = {
-    call: async (_: string, path: string) => {
+    request: async (_expected: string, _method: string, path: string) => {
       if (!isUp) throw new SchemaError('REGISTRY_FAILED', 'it is down')
       return path.endsWith('/versions') ? [1] : { id: 1 }
     },

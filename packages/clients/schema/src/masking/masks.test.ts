@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
-import type { RegistryClient } from '../serde/registry-client.ts'
+import { RegistryClient } from '../serde/registry-client.ts'
 import { MASKED } from './mask.ts'
 import { type MaskSource, Masks } from './masks.ts'
 
@@ -28,7 +28,7 @@ function setUp() {
     byId: async (id: number) => SCHEMAS[id],
     schema: async ({ id }: { id: number }) => SCHEMAS[id],
   }
-  const masks = new Masks(client as unknown as RegistryClient, () => time.nowMs)
+  const masks = new Masks(Object.assign(new RegistryClient('http://registry'), client), () => time.nowMs)
   const register = (subject: string, ids: number[]): void => {
     const path = `/subjects/${subject}/versions`
     const versions = ids.map((_, index) => index + 1)

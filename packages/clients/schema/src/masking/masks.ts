@@ -4,7 +4,8 @@ import { LruCache, readFailureCause } from '@ottla/base'
 import { isTopicSubject } from '../contract/subjects.ts'
 import { SchemaError } from '../format.ts'
 import { type SchemaName, schemaKey } from '../serde/frame.ts'
-import type { KnownSchema, RegistryClient, StoredVersion } from '../serde/registry-client.ts'
+import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
+import type { RegistryResponses } from '../serde/registry-responses.ts'
 import { Mask } from './mask.ts'
 
 /** Where a key or value comes from. */
@@ -143,10 +144,9 @@ export class Masks {
    * version. Only users who may read all subjects get a list with more than one.
    */
   async #subjectsOf(schema: SchemaName): Promise<string[]> {
-    const ids =
-      'id' in schema ? [schema] : await this.#list<{ readonly id: number }>(`/schemas/guids/${schema.guid}/ids`, 403)
+    const ids = 'id' in schema ? [schema] : await this.#list('contextIds', `/schemas/guids/${schema.guid}/ids`, 403)
     const lists = await Promise.all(
-      ids.map(({ id }) => this.#list<string>(`/schemas/ids/${id}/subjects?deleted=true`, 403)),
+      ids.map(({ id }) => this.#list('subjects', `/schemas/ids/${id}/subjects?deleted=true`, 403)),
     )
     const subjects = lists.flat()
     return subjects.length === 1 ? subjects : subjects.filter((subject) => !isTopicSubject(subject))
@@ -154,14 +154,14 @@ export class Masks {
 
   async #versionsOf(subject: string): Promise<readonly KnownSchema[]> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`
-    const numbers = await this.#list<number>(path)
+    const numbers = await this.#list('numbers', path)
     this.#hasResponded = true
     if (numbers.length === 0) return []
     if (numbers.length > MAX_VERSIONS) {
       throw new SchemaError('TOO_COMPLEX', `${subject} has more than ${MAX_VERSIONS} versions`)
     }
     const idOf = async (version: number): Promise<number> =>
-      (await this.#client.call<StoredVersion>('GET', `${path}/${version}`)).id
+      (await this.#client.request('registered', 'GET', `${path}/${version}`)).id
     // After a permanent deletion, the same numbers can have other schemas.
     const state = `${numbers.join()} ${await idOf(numbers.at(-1)!)}`
     const known = this.#subjects.get(subject)
@@ -173,15 +173,15 @@ export class Masks {
   }
 
   /** Treats 404 and `ignoredStatus` as an empty list. */
-  async #list<T>(path: string, ignoredStatus = 404): Promise<T[]> {
-    const list = await this.#client.call<T[]>('GET', path).catch((error: unknown) => {
+  async #list<Kind extends 'contextIds' | 'subjects' | 'numbers'>(
+    expected: Kind,
+    path: string,
+    ignoredStatus = 404,
+  ): Promise<RegistryResponses[Kind] | never[]> {
+    return await this.#client.request(expected, 'GET', path).catch((error: unknown) => {
       if (error instanceof SchemaError && (error.status === 404 || error.status === ignoredStatus)) return []
       throw error
     })
-    if (!Array.isArray(list)) {
-      throw new SchemaError('REGISTRY_FAILED', `the schema registry has not responded to ${path} with a list`)
-    }
-    return list
   }
 }
 

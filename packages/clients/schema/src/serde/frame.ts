@@ -3,6 +3,7 @@
  * entry point, which loads no codec.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts'
+import { SchemaError } from '../format.ts'
 
 const MAGIC_ID = 0
 const MAGIC_GUID = 1
@@ -16,7 +17,8 @@ export const headerName = (part: 'key' | 'value'): string => (part === 'key' ? '
 /** The two identifiers of a registered schema. */
 export interface Registered {
   readonly id: number
-  readonly guid: string
+  /** Older registries assign none. */
+  readonly guid?: string | undefined
 }
 
 export type SchemaName = { readonly id: number } | { readonly guid: string }
@@ -52,6 +54,12 @@ export function withPrefix(
 
 /** The value of the header. */
 export function header({ guid }: Registered, indexes: readonly number[] | null): Buffer {
+  if (guid === undefined) {
+    throw new SchemaError(
+      'REGISTRY_FAILED',
+      'the schema registry assigns no GUIDs. Write the schema id in the payload instead of a header',
+    )
+  }
   const out = new ByteWriter()
   out.byte(MAGIC_GUID)
   out.raw(Buffer.from(guid.replaceAll('-', ''), 'hex'))

@@ -1,6 +1,8 @@
 /** A caching schema registry client. */
 
-import { connectRegistry, LruCache, type RegistryConnection } from '@ottla/base'
+import { LruCache, type RegistryConnection } from '@ottla/base'
+import { conforms, connectRegistry, HttpClientError, isTransientStatus } from '@ottla/http-client'
+import * as v from 'valibot'
 import { writeRuleNames } from '../contract/check.ts'
 import { Contracts } from '../contract/contracts.ts'
 import { hasInlineRules, hasTags } from '../contract/inline.ts'
@@ -9,28 +11,16 @@ import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import { sortedJson } from '../json-text.ts'
 import { type Registered, type SchemaName, schemaKey } from './frame.ts'
+import {
+  type Reference,
+  type RegistryResponses,
+  responseSchemas,
+  type Stored,
+  type StoredVersion,
+} from './registry-responses.ts'
 import { type ProbeTarget, TopicProbe } from './topic-probe.ts'
 
-interface Reference {
-  readonly name: string
-  readonly subject: string
-  readonly version: number
-}
-
-/** A subject version as the registry returns it. */
-export interface StoredVersion {
-  readonly subject: string
-  readonly version: number
-  readonly id: number
-  /** Default: AVRO. */
-  readonly schemaType?: 'AVRO' | 'JSON' | 'PROTOBUF'
-  readonly schema: string
-  readonly references?: readonly Reference[]
-  readonly metadata?: Metadata
-  readonly ruleSet?: RuleSet
-}
-
-type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references' | 'metadata' | 'ruleSet'>
+export type { StoredVersion }
 
 export interface KnownSchema {
   readonly schemaType: string
@@ -43,19 +33,17 @@ export interface KnownSchema {
   readonly foreignRules?: readonly string[]
 }
 
-type IdentifiedVersion = StoredVersion & Registered
-
 const MAX_CACHED_SUBJECTS = 1000
+const ErrorJson = v.pipe(v.string(), v.parseJson(), v.object({ message: v.string() }))
 
 export class RegistryClient {
   /** Executes the rules of this registry's schemas, and caches its keys. */
   readonly contracts: Contracts
   readonly #connection: RegistryConnection
   readonly #cache = new Map<string, Promise<unknown>>()
-  readonly #histories = new LruCache<
-    string,
-    { readonly state: string; readonly versions: readonly IdentifiedVersion[] }
-  >({ maxSize: MAX_CACHED_SUBJECTS })
+  readonly #histories = new LruCache<string, { readonly state: string; readonly versions: readonly StoredVersion[] }>({
+    maxSize: MAX_CACHED_SUBJECTS,
+  })
   readonly #probe: TopicProbe
 
   /** A URL may contain a name and a password: `https://name:password@host`. `timeoutMs` limits a request to it. */
@@ -69,7 +57,9 @@ export class RegistryClient {
   /** Registers a schema idempotently. Without `autoRegister`, only looks it up. */
   async register(subject: string, schemaType: string, schema: string, autoRegister: boolean): Promise<Registered> {
     const path = `/subjects/${encodeURIComponent(subject)}${autoRegister ? '/versions' : ''}`
-    return await this.#memoize(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
+    return await this.#memoize(`${path} ${schema}`, () =>
+      this.request('registered', 'POST', path, { schemaType, schema }),
+    )
   }
 
   /** The subject's latest version, cached from the first call. null if there was none, or it had no rules. */
@@ -79,28 +69,28 @@ export class RegistryClient {
 
   /** Bypasses the cache. Resolves to null if the subject has no version. */
   async latestVersion(subject: string): Promise<StoredVersion | null> {
-    return await this.call<StoredVersion>('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`).catch(
+    return await this.request('version', 'GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`).catch(
       nullOnStatus(404),
     )
   }
 
   /** The newest version of a subject with this schema. null if it has none, or if the user may not see the subject. */
-  async find(subject: string, known: KnownSchema, deleted = false): Promise<(StoredVersion & Registered) | null> {
+  async find(subject: string, known: KnownSchema, deleted = false): Promise<StoredVersion | null> {
     const { schemaType, schema, references, metadata, ruleSet } = known
     const path = `/subjects/${encodeURIComponent(subject)}?deleted=${deleted}`
     const body = { schemaType, schema: schema.text, references, metadata, ruleSet }
-    return await this.call<StoredVersion & Registered>('POST', path, body).catch(nullOnStatus(403, 404))
+    return await this.request('version', 'POST', path, body).catch(nullOnStatus(403, 404))
   }
 
-  /** A GET whose first response is cached. */
-  cached<T>(path: string): Promise<T> {
-    return this.#memoize(path, () => this.call<T>('GET', path))
+  /** Reads a subject version. The first response is cached. */
+  cachedVersion(path: string): Promise<StoredVersion> {
+    return this.#memoize(path, () => this.request('version', 'GET', path))
   }
 
   /** The id of the latest version of a subject, as it was at the first call. */
   async latestId(subject: string): Promise<number> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions/latest`
-    return (await this.cached<Registered>(path)).id
+    return (await this.cachedVersion(path)).id
   }
 
   /** The ids of all versions of a subject, including deleted ones. */
@@ -175,15 +165,25 @@ export class RegistryClient {
     return 'id' in name ? await this.byId(name.id) : await this.#loadSchema(`/schemas/guids/${name.guid}`)
   }
 
-  /** Throws SchemaError if the registry is unreachable or rejects the request. */
-  async call<T>(method: string, path: string, body?: unknown): Promise<T> {
+  /** Throws SchemaError if the registry is unreachable, rejects the request, or does not respond as `expected`. */
+  async request<Kind extends keyof RegistryResponses>(
+    expected: Kind,
+    method: string,
+    path: string,
+    body?: unknown,
+  ): Promise<RegistryResponses[Kind]> {
+    const response = await this.call(method, path, body)
+    if (conforms(responseSchemas[expected], response)) return response
+    const message = `the schema registry at ${this.#connection.url} sent an invalid response to ${method} ${path}. Check the URL and any proxy in front of it`
+    throw new SchemaError('REGISTRY_FAILED', message, null, true)
+  }
+
+  /** Like `request`, but nothing confirms that the JSON comes from a registry. For tests. */
+  async call(method: string, path: string, body?: unknown): Promise<unknown> {
     const { url } = this.#connection
     const sent = body === undefined ? undefined : JSON.stringify(body)
     const { status, body: text } = await this.#connection.request(method, path, sent).catch((error: unknown) => {
-      const { cause, retriable } = error as {
-        readonly cause?: { readonly code?: string }
-        readonly retriable?: boolean
-      }
+      const { retriable } = error as { readonly retriable?: boolean }
       // The token provider has failed permanently, which is equivalent to a rejected login.
       if (retriable === false) {
         const message = `there is no token for the schema registry at ${url}: ${(error as Error).message}`
@@ -191,42 +191,42 @@ export class RegistryClient {
       }
       throw new SchemaError(
         'REGISTRY_FAILED',
-        `the schema registry at ${url} does not respond (${cause?.code ?? String(error)})`,
+        `the schema registry at ${url} does not respond (${error instanceof HttpClientError ? error.reason : String(error)})`,
         null,
         true,
       )
     })
-    if (status === 204) return undefined as T
-    if (status >= 200 && status < 300) return parseResponse(text, url) as T
+    if (status === 204) return undefined
+    if (status >= 200 && status < 300) return parseResponse(text, url)
     throw new SchemaError(
       'REGISTRY_FAILED',
       `the schema registry at ${url} refuses: ${reasonOf(text)} (${status})`,
       status,
-      status >= 500 || status === 408 || status === 429,
+      isTransientStatus(status),
       reasonOf(text),
     )
   }
 
   /** The subject's current versions, including soft-deleted ones. Concurrent calls share their requests. */
-  async #history(subject: string): Promise<readonly IdentifiedVersion[]> {
+  async #history(subject: string): Promise<readonly StoredVersion[]> {
     const key = `history ${subject}`
     // A request in flight may predate the version that the caller is looking for.
     await this.#cache.get(key)
     return await this.#memoize(key, () => this.#loadHistory(subject).finally(() => this.#cache.delete(key)))
   }
 
-  async #loadHistory(subject: string): Promise<readonly IdentifiedVersion[]> {
+  async #loadHistory(subject: string): Promise<readonly StoredVersion[]> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`
-    const load = (version: number): Promise<IdentifiedVersion | null> =>
-      this.call<IdentifiedVersion>('GET', `${path}/${version}?deleted=true`).catch(nullOnStatus(404))
-    const numbers = (await this.call<number[]>('GET', `${path}?deleted=true`).catch(nullOnStatus(404))) ?? []
+    const load = (version: number): Promise<StoredVersion | null> =>
+      this.request('version', 'GET', `${path}/${version}?deleted=true`).catch(nullOnStatus(404))
+    const numbers = (await this.request('numbers', 'GET', `${path}?deleted=true`).catch(nullOnStatus(404))) ?? []
     if (numbers.length === 0) return []
     // After a permanent deletion, the same numbers can have other schemas.
     const last = await load(numbers.at(-1)!)
     const state = `${numbers.join()} ${last?.id}`
     const cached = this.#histories.get(subject)
     if (cached?.state === state) return cached.versions
-    const earlier: (IdentifiedVersion | null)[] = []
+    const earlier: (StoredVersion | null)[] = []
     for (const number of numbers.slice(0, -1)) earlier.push(await load(number))
     const versions = [...earlier, last].filter((one) => one !== null)
     this.#histories.set(subject, { state, versions })
@@ -241,7 +241,7 @@ export class RegistryClient {
     const known = shared && (await shared.catch(nullOnStatus(403, 404)))
     if (known) return known
     return await this.#memoize(key, async () => {
-      const stored = await this.call<Stored>('GET', path)
+      const stored = await this.request('schema', 'GET', path)
       const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
       if (format === undefined) {
@@ -285,7 +285,7 @@ export class RegistryClient {
     for (const { name, subject, version } of references) {
       if (into.has(name)) continue
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`
-      const found = await this.cached<Stored>(path)
+      const found = await this.cachedVersion(path)
       await this.#collectReferences(found.references ?? [], into)
       into.set(name, found)
     }
@@ -305,7 +305,8 @@ export class RegistryClient {
 /** A proxy's error page must not make a record look malformed. */
 function parseResponse(text: string, url: string): unknown {
   try {
-    return JSON.parse(text)
+    // Some registries write null for an absent field.
+    return JSON.parse(text, (_name, value: unknown) => value ?? undefined)
   } catch {
     throw new SchemaError('REGISTRY_FAILED', `the schema registry at ${url} does not respond with JSON`, null, true)
   }
@@ -319,9 +320,6 @@ function nullOnStatus(...statuses: readonly number[]): (error: unknown) => null 
 }
 
 function reasonOf(text: string): string {
-  try {
-    return (JSON.parse(text) as { readonly message: string }).message
-  } catch {
-    return text.slice(0, 200)
-  }
+  const { success, output } = v.safeParse(ErrorJson, text)
+  return success ? output.message : text.slice(0, 200)
 }

@@ -1,14 +1,7 @@
 /** Format-independent serde logic: registry access, subject naming and schema id framing. */
 
-import {
-  after,
-  connectRegistry,
-  type EncryptionObserver,
-  type OptionRules,
-  option,
-  type RegistryConnection,
-  recover,
-} from '@ottla/base'
+import { after, type EncryptionObserver, type OptionRules, option, type RegistryConnection, recover } from '@ottla/base'
+import { connectRegistry } from '@ottla/http-client'
 import type { RuleContext } from '../contract/actions.ts'
 import { enabledRules, hasSecrets, RuleError } from '../contract/rule-set.ts'
 import { encryptedFields, isSensitive, redactError } from '../contract/secrets.ts'

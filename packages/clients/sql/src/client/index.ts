@@ -1,11 +1,30 @@
 /** `@ottla/sql/client`: the client of a SQL server. It loads neither the planner nor Streams. */
-import { parseJson, responseText } from '@ottla/base'
+import { parseJson } from '@ottla/base'
+import {
+  basicAuthorization,
+  conforms,
+  HttpClient,
+  HttpClientError,
+  type HttpRequest,
+  type HttpResponse,
+  type ResponseSchema,
+} from '@ottla/http-client'
 import type { Source } from '../catalog/source.ts'
 import { CLUSTER_HEADER, type Entity, EVENTS_TYPE, type QueryEvent, type ServerInfo } from './entities.ts'
+import {
+  CaughtUpResponse,
+  ErrorResponse,
+  EventLine,
+  InfoResponse,
+  SourcesResponse,
+  StatementsResponse,
+} from './responses.ts'
 
 export * from './entities.ts'
 
 const MAX_LINE_LENGTH = 32 * 1024 * 1024
+/** A script may start many queries. The limit does not apply to a `select`. */
+const http = new HttpClient({ timeoutMs: 5 * 60_000 })
 
 /** `code` is ksqlDB's `error_code`, which begins with the HTTP status. It is 0 if the server has not responded. */
 export class SqlServerError extends Error {
@@ -14,7 +33,7 @@ export class SqlServerError extends Error {
   /** The character offset of the error in the statement, if the server reports one. */
   readonly offset: number | null
 
-  constructor(code: number, message: string, options?: ErrorOptions & { readonly offset?: number | undefined }) {
+  constructor(code: number, message: string, options?: ErrorOptions & { readonly offset?: number | null | undefined }) {
     super(message, options)
     this.code = code
     this.offset = options?.offset ?? null
@@ -48,8 +67,8 @@ export class SqlClient {
       throw new SqlServerError(40_000, 'the URL of a SQL server must begin with http:// or https://')
     }
     const { username, password, origin, pathname } = parsed
-    const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`
-    const authHeader = username === '' ? authorization : `Basic ${Buffer.from(login).toString('base64')}`
+    const authHeader =
+      username === '' ? authorization : basicAuthorization(decodeURIComponent(username), decodeURIComponent(password))
     this.url = origin + pathname.replace(/\/$/, '')
     this.#headers = {
       ...(authHeader && { authorization: authHeader }),
@@ -58,81 +77,94 @@ export class SqlClient {
   }
 
   async info(signal?: AbortSignal): Promise<ServerInfo> {
-    return (await this.#requestJson<{ KsqlServerInfo: ServerInfo }>('/info', null, signal)).KsqlServerInfo
+    return (await this.#requestJson(InfoResponse, '/info', null, signal)).KsqlServerInfo
   }
 
   /** The streams and tables that the user may see, with their columns. */
   async sources(signal?: AbortSignal): Promise<Source[]> {
-    return await this.#requestJson('/sources', null, signal)
+    return await this.#requestJson(SourcesResponse, '/sources', null, signal)
   }
 
   /** Runs statements other than `select`, in their order. It stops at the first one that fails. */
   async execute(ksql: string, { properties = {}, signal }: CallOptions = {}): Promise<Entity[]> {
-    return await this.#requestJson('/ksql', { ksql, streamsProperties: properties }, signal)
+    return await this.#requestJson(StatementsResponse, '/ksql', { ksql, streamsProperties: properties }, signal)
   }
 
   /** Resolves when the persistent queries that the user may see have processed the records that exist now. */
   async caughtUp(signal?: AbortSignal): Promise<void> {
-    while (!(await this.#requestJson<{ isCaughtUp: boolean }>('/caught-up', {}, signal)).isCaughtUp);
+    while (!(await this.#requestJson(CaughtUpResponse, '/caught-up', {}, signal)).isCaughtUp);
   }
 
   /** Runs one `select`. Leaving the loop stops it, and so does the signal. */
   async *query(sql: string, { properties = {}, signal }: CallOptions = {}): AsyncGenerator<QueryEvent> {
-    const { body } = await this.#send('/query-stream', { sql, properties }, signal, EVENTS_TYPE)
+    const request = this.#requestOf('/query-stream', { sql, properties }, signal, EVENTS_TYPE)
     const decoder = new TextDecoder()
     let partialLine = ''
+    let hasEvents = false
     try {
-      for await (const chunk of body as AsyncIterable<Uint8Array>) {
+      for await (const chunk of http.stream(request, (response) => this.#serverError(response))) {
         const lines = decoder.decode(chunk, { stream: true }).split('\n')
         lines[0] = partialLine + lines[0]!
         partialLine = lines.pop()!
         if (partialLine.length > MAX_LINE_LENGTH) throw new SqlServerError(50_000, 'a line of the response is too long')
         for (const line of lines) {
-          const event = parseJson(line) as QueryEvent | ErrorResponse
-          if ('error_code' in event) throw new SqlServerError(event.error_code, event.message, { offset: event.offset })
-          yield event
+          hasEvents = true
+          yield parseEvent(line)
         }
       }
+      if (!hasEvents || partialLine !== '') throw new Error('the response is not a complete query result')
     } catch (error) {
       throw this.#connectionError(error, signal)
     }
   }
 
-  async #requestJson<T>(path: string, body: object | null, signal: AbortSignal | undefined): Promise<T> {
-    const response = await this.#send(path, body, signal, 'application/json')
+  async #requestJson<T>(
+    schema: ResponseSchema<T>,
+    path: string,
+    body: object | null,
+    signal: AbortSignal | undefined,
+  ): Promise<T> {
     try {
-      return JSON.parse(await responseText(response)) as T
+      const response = await http.send(this.#requestOf(path, body, signal, 'application/json'))
+      if (!response.ok) throw this.#serverError(response)
+      return response.json(schema)
     } catch (error) {
       throw this.#connectionError(error, signal)
     }
   }
 
-  async #send(path: string, body: object | null, signal: AbortSignal | undefined, accept: string): Promise<Response> {
-    const response = await fetch(this.url + path, {
-      headers: { ...this.#headers, accept, 'content-type': 'application/json' },
-      redirect: 'error',
-      signal: signal ?? null,
+  #requestOf(
+    path: string,
+    body: object | null,
+    signal: AbortSignal | undefined,
+    accept: string,
+  ): HttpRequest & { url: string } {
+    const headers = { ...this.#headers, accept, 'content-type': 'application/json' }
+    return {
+      url: this.url,
+      path,
+      headers,
+      signal,
       ...(body !== null && { method: 'POST', body: JSON.stringify(body) }),
-    }).catch((error: unknown) => {
-      throw this.#connectionError(error, signal)
-    })
-    if (response.ok) return response
-    const failure = await responseText(response)
-      .then((text) => JSON.parse(text) as Partial<ErrorResponse> | null)
-      .catch(() => null)
+    }
+  }
+
+  #serverError(response: HttpResponse): SqlServerError {
+    const failure = response.tryJson(ErrorResponse)
     const message = failure?.message ?? `${this.url} has responded with the status ${response.status}`
-    throw new SqlServerError(failure?.error_code ?? response.status * 100, message, { offset: failure?.offset })
+    return new SqlServerError(failure?.error_code ?? response.status * 100, message, { offset: failure?.offset })
   }
 
   #connectionError(error: unknown, signal: AbortSignal | undefined): unknown {
     if (error instanceof SqlServerError || signal?.aborted === true) return error
-    const { message } = ((error as Error).cause ?? error) as Error
+    const message = error instanceof HttpClientError ? error.reason : (error as Error).message
     return new SqlServerError(0, `no SQL server responds at ${this.url}: ${message}`, { cause: error })
   }
 }
 
-interface ErrorResponse {
-  readonly error_code: number
-  readonly message: string
-  readonly offset?: number
+function parseEvent(line: string): QueryEvent {
+  const event = parseJson(line)
+  if (conforms(EventLine, event)) return event
+  if (!conforms(ErrorResponse, event)) throw new Error('the response is not a query result')
+  throw new SqlServerError(event.error_code, event.message, { offset: event.offset })
 }

@@ -159,7 +159,7 @@ export async function deleteTopic(source: Source, { kafka, registry }: Environme
   for (const part of ['key', 'value'] as const) {
     const subject = `${source.topic}-${part}`
     if (SCHEMA_TYPES[source[part].format] !== undefined && (await registry.latestVersion(subject)) !== null) {
-      await registry.call('DELETE', `/subjects/${encodeURIComponent(subject)}`)
+      await registry.request('numbers', 'DELETE', `/subjects/${encodeURIComponent(subject)}`)
     }
   }
 }

@@ -48,8 +48,8 @@ export async function authorizeSchema(name: SchemaName, registry: RegistryClient
 }
 
 async function subjectsOf(name: SchemaName, registry: RegistryClient): Promise<string[]> {
-  if ('id' in name) return await registry.call('GET', `/schemas/ids/${name.id}/subjects?deleted=true`)
-  const ids = await registry.call<{ context: string; id: number }[]>('GET', `/schemas/guids/${name.guid}/ids`)
+  if ('id' in name) return await registry.request('subjects', 'GET', `/schemas/ids/${name.id}/subjects?deleted=true`)
+  const ids = await registry.request('contextIds', 'GET', `/schemas/guids/${name.guid}/ids`)
   // The same id names another schema in each context, and only the default context has the subjects of topics.
   const found = ids.find(({ context }) => context === DEFAULT_CONTEXT)
   return found === undefined ? [] : await subjectsOf(found, registry)

@@ -1,5 +1,6 @@
 import type { RegistryConnection } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
+import { isTransientStatus } from '@ottla/http-client'
 
 /**
  * Wraps the client's registry with retries for `callTimeoutMs`, so that a brief outage does not stop the application.
@@ -14,7 +15,7 @@ export function retryingRegistry({ engine }: Kafka, isClosed: () => boolean): Re
       for (let attempt = 1; ; attempt++) {
         const response = registry.request(method, path, body)
         const status = await response.then((one) => one.status).catch(() => null)
-        if (status !== null && status < 500 && status !== 408 && status !== 429) return await response
+        if (status !== null && !isTransientStatus(status)) return await response
         if (attempt === 1) {
           engine.world.logger.log('warn', 'the schema registry is not available', { url: registry.url })
         }

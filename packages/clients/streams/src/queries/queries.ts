@@ -1,6 +1,5 @@
 import { type RegistryConnection, sleep } from '@ottla/base'
 import { type GroupDescription, type Kafka, KafkaError, partitionOfKey, type SerdeContext } from '@ottla/client'
-import { tryGet } from '@ottla/http/light'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { KafkaStreamsOptions } from '../cluster/options.ts'
 import type { StreamWorker } from '../cluster/threads.ts'
@@ -11,6 +10,7 @@ import { encodeMaybeAsync, type KeyValueSerdes } from '../serdes.ts'
 import type { Entry, StateStore } from '../state/store.ts'
 import type { Topology } from '../topology/topology.ts'
 import { decodeEntries, encodeEntries, type QueryResponse, type StoreQuery, type WindowRange } from './messages.ts'
+import { queryPeer } from './query-peer.ts'
 
 /** How long a query waits for a migrating task. */
 const QUERY_TIMEOUT_MS = 10_000
@@ -167,8 +167,7 @@ export class Queries {
     const { key, limit, fromMs, toMs } = storeQuery
     const rest = `?limit=${limit}&fromMs=${fromMs}&toMs=${toMs}${key === null ? '' : `&key=${key}`}`
     const path = `/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`
-    const response = await (this.#options.askServer?.(server, path) ?? tryGet(`http://${server}${path}`))
-    return response?.status === 200 ? (JSON.parse(response.text) as QueryResponse) : undefined
+    return await queryPeer(server, path, this.#options.askServer)
   }
 
   async #describeMembers(): Promise<GroupDescription['members']> {

@@ -3,8 +3,11 @@ import { readFile } from 'node:fs/promises'
 import type { Clock, Logger } from '@ottla/base'
 import { hidePasswords } from '@ottla/base'
 import type { TokenCheck } from '@ottla/dispatch'
+import { libraryFetch } from '@ottla/http-client'
 import type * as Jose from 'jose'
 import type { TokenRules } from '../node-options.ts'
+
+const MAX_KEY_SET_BYTES = 1024 * 1024
 
 export function signedTokens(rules: TokenRules, clock: Clock, logger: Logger): TokenCheck {
   const { issuer, audience, userClaim } = rules
@@ -34,7 +37,12 @@ export function signedTokens(rules: TokenRules, clock: Clock, logger: Logger): T
 }
 
 function keysOf({ keysUrl, keysRefreshMs }: TokenRules, jose: typeof Jose): Jose.JWTVerifyGetKey {
-  if (keysUrl.protocol !== 'file:') return jose.createRemoteJWKSet(keysUrl, { cacheMaxAge: keysRefreshMs })
+  if (keysUrl.protocol !== 'file:') {
+    return jose.createRemoteJWKSet(keysUrl, {
+      cacheMaxAge: keysRefreshMs,
+      [jose.customFetch]: (url, init) => libraryFetch(url, init, MAX_KEY_SET_BYTES),
+    })
+  }
   // The file is read for each login, so new keys apply immediately.
   return async (header, token) =>
     await jose.createLocalJWKSet(JSON.parse(await readFile(keysUrl, 'utf8')) as Jose.JSONWebKeySet)(header, token)

@@ -109,7 +109,7 @@ it('plans an Elasticsearch sink for a search engine, and an HTTP sink for other 
 
 it('says what is wrong with an address', async () => {
   const orders = { ...NOTHING, topics: ['orders'] }
-  await expect(plansFor('http://127.0.0.1:1/', orders)).rejects.toThrow('nothing responds at http://127.0.0.1:1/')
+  await expect(plansFor('http://127.0.0.1:1/', orders)).rejects.toThrow('nothing responds at http://127.0.0.1:1 ')
   await expect(plansFor('ftp://x/y', NOTHING)).rejects.toThrow('the address must begin with')
   await expect(plansFor('postgres://a@127.0.0.1:1/b', NOTHING)).rejects.toThrow('no database responds at 127.0.0.1:1')
   await expect(plansFor('postgres://a:b/c@d/e', NOTHING)).rejects.toThrow('special characters in the password')

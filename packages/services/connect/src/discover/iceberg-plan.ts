@@ -1,4 +1,6 @@
 /** Topics as Iceberg tables: a connector for each topic. */
+
+import { HttpClient, type HttpClientError } from '@ottla/http-client'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, PLAIN_JSON, type Plan, type PlanOptions, STRING_CONVERTER, safeName } from './plan.ts'
 
@@ -51,16 +53,12 @@ export async function planForIceberg(
 /** Only warns, because the worker may be in another network. The probe is anonymous, so a denial is acceptable. */
 async function probeCatalog(uri: string): Promise<string | null> {
   try {
-    const response = await fetch(`${uri}/v1/config`, {
-      signal: AbortSignal.timeout(PROBE_TIMEOUT_MS),
-      redirect: 'manual',
-    })
-    await response.body?.cancel()
+    const response = await new HttpClient({ timeoutMs: PROBE_TIMEOUT_MS }).send({ url: uri, path: '/v1/config' })
     return response.status === 404
       ? `warning: ${uri}/v1/config is not found, so check the address of the catalog`
       : null
   } catch (error) {
-    const { message, code = message } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
-    return `warning: this machine cannot reach ${uri} (${message || code}). If the worker cannot either, it retries and writes nothing`
+    const { reason } = error as HttpClientError
+    return `warning: this machine cannot reach ${uri} (${reason}). If the worker cannot either, it retries and writes nothing`
   }
 }

@@ -1,6 +1,7 @@
 /** Plans an Elasticsearch sink for a search engine, and an HTTP sink for any other URL. */
-import { parseJson, responseText } from '@ottla/base'
+import { basicAuthorization, HttpClient, type HttpClientError } from '@ottla/http-client'
 import type { Props } from '../config/read.ts'
+import { ServerInfo } from '../connectors/elasticsearch/client.ts'
 import { ConfigError } from '../errors.ts'
 import {
   asText,
@@ -13,6 +14,8 @@ import {
   sharedFormat,
 } from './plan.ts'
 
+const http = new HttpClient({ timeoutMs: 30_000, redirect: 'manual' })
+
 export async function planForWeb(address: string, options: PlanOptions): Promise<Plan> {
   const { topics } = options
   const format = sharedFormat(options)
@@ -23,7 +26,7 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
   url.username = ''
   url.password = ''
   if (topics.length === 0) throw new ConfigError(`specify the topics to send to ${url.href}: --topics orders`)
-  const authorization = user === '' ? null : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
+  const authorization = user === '' ? null : basicAuthorization(user, password)
   const isSearch = await isSearchEngine(url, authorization)
   return {
     name: safeName(`${topics[0]}-to-${url.host.replace(':', '-')}`),
@@ -60,14 +63,9 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
 /** Elasticsearch and OpenSearch tell their version at `/`. Throws a ConfigError if nothing responds. */
 async function isSearchEngine(url: URL, authorization: string | null): Promise<boolean> {
   const isRoot = url.pathname === '/'
-  const headers: Record<string, string> = authorization === null ? {} : { authorization }
-  const response = await fetch(url, { method: isRoot ? 'GET' : 'HEAD', headers }).catch((error: unknown) => {
-    const { code = 'no connection' } = ((error as Error).cause ?? {}) as { code?: string }
-    throw new ConfigError(`nothing responds at ${url.href} (${code}). Start the web server, or correct the address`)
+  const request = { url: url.href, method: isRoot ? 'GET' : 'HEAD', headers: { authorization } }
+  const response = await http.send(request).catch(({ reason }: HttpClientError) => {
+    throw new ConfigError(`nothing responds at ${url.origin} (${reason}). Start the web server, or correct the address`)
   })
-  if (!isRoot || !/^application\/json\b/.test(response.headers.get('content-type') ?? '')) return false
-  const info = (await responseText(response)
-    .then(parseJson)
-    .catch(() => null)) as { cluster_name?: string; version?: object } | null
-  return info?.cluster_name !== undefined && info.version !== undefined
+  return response.tryJson(ServerInfo) !== undefined
 }

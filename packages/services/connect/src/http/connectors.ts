@@ -2,6 +2,7 @@
 
 import { HIDDEN } from '@ottla/base'
 import { anyObject, HttpError, validateInput } from '@ottla/http'
+import { HttpClient } from '@ottla/http-client'
 import type { Props } from '../config/read.ts'
 import { settingsOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
@@ -14,7 +15,7 @@ import { type ConnectorOffset, Offsets, SinkPartition, TaskConfigs } from './req
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
 import { type Validation, validateConnector } from './validate.ts'
 
-const RESTART_TIMEOUT_MS = 60_000
+const peers = new HttpClient({ timeoutMs: 60_000, isPeer: true })
 
 interface ConnectorInfo {
   readonly name: string
@@ -142,9 +143,9 @@ export class Connectors {
     // The status does not reveal whether the owner uses TLS, and an HTTPS request must not be forwarded over HTTP.
     if (this.#worker.hasTls) throw new HttpError(409, `The worker ${owner} runs this task. Send the request to it`)
     const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
-    const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
-    const { ok, status } = await fetch(target, { method: 'POST', redirect: 'error', signal })
-    if (!ok) throw new HttpError(500, `The worker ${owner} responded with ${status}. Send the request to it directly`)
+    const { status } = await peers.send({ url: target.href, method: 'POST' })
+    if (status !== 204)
+      throw new HttpError(500, `The worker ${owner} responded with ${status}. Send the request to it directly`)
   }
 
   async offsets(name: string): Promise<ConnectorOffset[]> {

@@ -11,6 +11,7 @@ import { lstatSync, realpathSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import type { Network } from '@ottla/base'
+import { guardRequests } from '@ottla/http-client'
 import { ConfigError } from '../errors.ts'
 import { type LoginGrants, withLoginGrants } from './login-policy.ts'
 import type { WorkerConfig } from './settings.ts'
@@ -136,10 +137,25 @@ function checkConnect({ addresses }: Scope, args: readonly unknown[]): void {
   )
 }
 
+/** A socket does not reveal the target of an HTTP request: it may lead to a proxy, or be open already. */
+function checkRequest<T>({ protocol, hostname, port }: URL, send: () => T): T {
+  const scope = scopes.getStore()
+  if (scope === undefined) return send()
+  try {
+    checkConnect(scope, [{ host: hostname.replace(/^\[|\]$/g, ''), port: port || (protocol === 'https:' ? 443 : 80) }])
+  } catch (error) {
+    scope.refused.abort(error)
+    throw error
+  }
+  // The proxy itself need not be allowed, or connectors could reach any address through it.
+  return outsideAllowlist(send)
+}
+
 /** TLS, `fetch` and all drivers connect with this method. Code outside `Allowlist.run` is not affected. */
 function guardSockets(): void {
   if (isGuarded) return
   isGuarded = true
+  guardRequests(checkRequest)
   const connect = Reflect.get(Socket.prototype, 'connect') as (...args: unknown[]) => Socket
   Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
     const scope = isExempt ? undefined : scopes.getStore()

@@ -4,7 +4,8 @@
  * denied unless the worker's settings allow them, even on a worker without authentication.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { LoginContext, PrivilegedLogin } from '@ottla/client/internal'
+import { type LoginContext, type PrivilegedLogin, PropertyReader, tlsOf } from '@ottla/client/internal'
+import type { ConnectionOptions } from '@ottla/io-node'
 import { ConfigError } from '../errors.ts'
 import type { WorkerConfig } from './settings.ts'
 
@@ -42,4 +43,9 @@ function checkLogin(grants: Grants, login: PrivilegedLogin): void {
   if (!login.verifiesBrokers) {
     throw new ConfigError('MSK IAM in a connector requires security.protocol=SASL_SSL and the default ssl.* settings')
   }
+}
+
+/** Reads a connector's `ssl.*` client properties. Its keys are untrusted, so the cost of decrypting them is limited. */
+export function connectorTlsOf(properties: ReadonlyMap<string, string>): Promise<ConnectionOptions> {
+  return tlsOf(new PropertyReader(properties), false)
 }

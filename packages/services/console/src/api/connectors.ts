@@ -1,12 +1,13 @@
 /** Routes for Kafka Connect. */
 
 import { isSecretName } from '@ottla/base'
+import type { ConfigInfo } from '@ottla/client/connect-rest'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
 import { rootCause } from '../connect/reason.ts'
 import { connectorRow, formField, shortName, warningOf } from '../connect/rows.ts'
-import type { ConfigInfo, ConnectWorker, ExpandedConnector } from '../connect/worker.ts'
+import type { ConnectWorker, ExpandedConnector } from '../connect/worker.ts'
 import { SettingsChange, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { completeChange } from './topics.ts'
@@ -42,7 +43,7 @@ export const connectorRoutes: readonly Route[] = [
     body: NewConnector,
     run: async (call) => {
       const { name, settings: config } = validateInput(NewConnector, call.body)
-      await workerOf(call).request('/connectors', { body: { name, config }, signal: call.signal })
+      await workerOf(call).request('connector', '/connectors', { body: { name, config }, signal: call.signal })
       return await completeChange(call, 'connector created', { connector: name })
     },
   },
@@ -64,7 +65,7 @@ export const connectorRoutes: readonly Route[] = [
     run: async (call) => {
       const action = validateInput(Action, call.body).do
       const [method, path] = ACTIONS[action]!
-      await workerOf(call).request(`${pathOf(call)}/${path}`, { method, signal: call.signal })
+      await workerOf(call).request('accepted', `${pathOf(call)}/${path}`, { method, signal: call.signal })
       return await completeChange(call, `connector: ${action}`, { connector: call.path['connector']! })
     },
   },
@@ -74,7 +75,7 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'Deletes a connector. Its topics are kept',
     responseType: 'Done',
     run: async (call) => {
-      await workerOf(call).request(pathOf(call), { method: 'DELETE', signal: call.signal })
+      await workerOf(call).request('accepted', pathOf(call), { method: 'DELETE', signal: call.signal })
       return await completeChange(call, 'connector deleted', { connector: call.path['connector']! })
     },
   },
@@ -96,7 +97,11 @@ export const connectorRoutes: readonly Route[] = [
       const { set, reset } = validateInput(SettingsChange, call.body)
       const old = Object.entries(await configOf(call)).filter(([name]) => !reset.includes(name))
       const config = { ...Object.fromEntries(old), ...set }
-      await workerOf(call).request(`${pathOf(call)}/config`, { method: 'PUT', body: config, signal: call.signal })
+      await workerOf(call).request('connector', `${pathOf(call)}/config`, {
+        method: 'PUT',
+        body: config,
+        signal: call.signal,
+      })
       const changes = [...Object.keys(set), ...reset].join(', ')
       await completeChange(call, 'settings changed', { connector: call.path['connector']!, changes })
       return await settings(call)
@@ -108,7 +113,7 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'The connector plugins installed on the worker',
     responseType: 'ConnectorKinds',
     run: async (call): Promise<ConnectorKinds> => {
-      const found = await workerOf(call).get<{ class: string; type: string }[]>('/connector-plugins', call.signal)
+      const found = await workerOf(call).get('plugins', '/connector-plugins', call.signal)
       const kinds = found.map(({ class: type, type: direction }) => ({
         class: type,
         name: shortName(type),
@@ -151,12 +156,12 @@ function pathOf({ path }: Call): string {
 }
 
 async function configOf(call: Call): Promise<Config> {
-  return await workerOf(call).get<Config>(`${pathOf(call)}/config`, call.signal)
+  return await workerOf(call).get('config', `${pathOf(call)}/config`, call.signal)
 }
 
 async function list(call: Call): Promise<ConnectorList> {
   const [found, snapshot] = await Promise.all([
-    workerOf(call).get<Record<string, ExpandedConnector>>('/connectors?expand=status&expand=info', call.signal),
+    workerOf(call).get('expanded', '/connectors?expand=status&expand=info', call.signal),
     call.watcher.latest(),
   ])
   const rows = Object.entries(found).map(async ([name, one]) =>
@@ -176,7 +181,7 @@ export async function topicsOf(
   if (status.type === 'sink' && named !== '') return named.split(',').map((topic) => topic.trim())
   const path = `/connectors/${encodeURIComponent(name)}/topics`
   const used = await workerOf(call)
-    .get<Record<string, { topics: string[] }>>(path, call.signal)
+    .get('topics', path, call.signal)
     .catch(() => null)
   return used?.[name]?.topics.toSorted() ?? []
 }
@@ -185,7 +190,7 @@ async function page(call: Call): Promise<ConnectorPage> {
   const name = call.path['connector']!
   const worker = workerOf(call)
   const [status, config, snapshot] = await Promise.all([
-    worker.get<ExpandedConnector['status']>(`${pathOf(call)}/status`, call.signal),
+    worker.get('status', `${pathOf(call)}/status`, call.signal),
     configOf(call),
     call.watcher.latest(),
   ])
@@ -197,7 +202,7 @@ async function page(call: Call): Promise<ConnectorPage> {
     parts: [{ id: null, ...status.connector }, ...status.tasks].map(({ id, state, worker_id: at, trace }) => ({
       id,
       state: state.toLowerCase(),
-      worker: at,
+      worker: at ?? '',
       reason: rootCause(trace),
       trace: trace ?? null,
     })),
@@ -209,7 +214,7 @@ async function page(call: Call): Promise<ConnectorPage> {
 async function positionsOf(call: Call, type: string): Promise<ConnectorPage['positions']> {
   if (type !== 'source') return null
   const found = await workerOf(call)
-    .get<{ offsets: { partition: object; offset: object | null }[] }>(`${pathOf(call)}/offsets`, call.signal)
+    .get('offsets', `${pathOf(call)}/offsets`, call.signal)
     .catch(() => null)
   return (
     found?.offsets.map(({ partition, offset }) => ({
@@ -230,12 +235,12 @@ function formatFields(fields: object): string {
 async function check(call: Call, kind: string, config: Config): Promise<readonly ConfigInfo[]> {
   const path = `/connector-plugins/${encodeURIComponent(kind)}/config/validate`
   const body = { 'connector.class': kind, ...config }
-  const { configs } = await workerOf(call).request<{ configs: ConfigInfo[] }>(path, {
+  const { configs } = await workerOf(call).request('validation', path, {
     method: 'PUT',
     body,
     signal: call.signal,
   })
-  return configs
+  return configs.flatMap(({ definition, value }) => (definition && value ? { definition, value } : []))
 }
 
 async function settings(call: Call): Promise<Settings> {

@@ -158,9 +158,7 @@ async function connectorsOf(call: Call, { hasConnect }: ClusterSnapshot): Promis
   }
   try {
     const path = '/connectors?expand=status&expand=info'
-    await Promise.all(
-      Object.entries(await call.connectWorker.get<Record<string, ExpandedConnector>>(path, call.signal)).map(add),
-    )
+    await Promise.all(Object.entries(await call.connectWorker.get('expanded', path, call.signal)).map(add))
   } catch (error) {
     found.gaps.push(`Could not load source connectors: ${(error as Error).message}.`)
   }

@@ -1,8 +1,9 @@
 /** Gathers broker-local state from the consoles of all brokers. */
 
 import type { Clock } from '@ottla/base'
-import { parseJson, responseText } from '@ottla/base'
 import type { Admin, ClusterDescription } from '@ottla/client'
+import { HttpClient, type HttpClientError } from '@ottla/http-client'
+import * as v from 'valibot'
 import type { BrokerLocalState } from '../api-types.ts'
 import type { OwnBroker } from './own-broker.ts'
 
@@ -88,16 +89,10 @@ export class AllBrokers {
   async deleteAtOthers({ brokers }: ClusterDescription, path: string, signal: AbortSignal): Promise<void> {
     await this.#findAddresses(brokers.filter(({ isFenced }) => !isFenced))
     const authorization = (await this.self.authorization?.()) ?? null
-    const send = async (address: string): Promise<void> => {
-      const response = await fetch(`http://${address}${path}`, {
-        method: 'DELETE',
-        headers: { 'content-type': 'application/json', ...(authorization === null ? {} : { authorization }) },
-        body: '{}',
-        redirect: 'error',
-        signal: AbortSignal.any([signal, AbortSignal.timeout(WRITE_TIMEOUT_MS)]),
-      })
-      await response.body?.cancel()
-    }
+    const http = new HttpClient({ timeoutMs: WRITE_TIMEOUT_MS, isPeer: true })
+    const headers = { 'content-type': 'application/json', authorization }
+    const send = (address: string): Promise<unknown> =>
+      http.send({ url: `http://${address}`, path, method: 'DELETE', headers, body: '{}', signal })
     await Promise.allSettled(Array.from(this.#addresses.values(), send))
   }
 
@@ -135,18 +130,13 @@ export class AllBrokers {
     const now = this.#clock.monotonic()
     const firstMs = this.#firstRequestMs.get(id) ?? now
     this.#firstRequestMs.set(id, firstMs)
-    const limit = AbortSignal.any([
-      signal,
-      AbortSignal.timeout(Math.ceil(Math.max(TIMEOUT_MS, firstMs + STARTUP_TIMEOUT_MS - now))),
-    ])
+    const http = new HttpClient({ timeoutMs: Math.max(TIMEOUT_MS, firstMs + STARTUP_TIMEOUT_MS - now), isPeer: true })
     try {
-      const headers = authorization === null ? {} : { authorization }
-      const response = await fetch(`http://${address}${path}`, { headers, redirect: 'error', signal: limit })
-      const localState = parseJson(await responseText(response)) as BrokerIdentity
+      const response = await http.send({ url: `http://${address}`, path, headers: { authorization }, signal })
       // Another application may have the port now.
-      return localState.broker === id && localState.clusterId === clusterId ? localState : 'missing'
-    } catch {
-      return limit.aborted ? 'slow' : 'missing'
+      return response.json(v.object({ broker: v.literal(id), clusterId: v.literal(clusterId) }))
+    } catch (error) {
+      return signal.aborted || (error as HttpClientError).code === 'TIMED_OUT' ? 'slow' : 'missing'
     }
   }
 

@@ -28,7 +28,12 @@ it('shows failed connectors, and no passwords', async () => {
     'http.url': 'http://localhost/shop?page=1',
   }
   const part = { state: 'RUNNING', worker_id: 'here:8083' }
-  const status = { connector: part, tasks: [{ id: 0, ...part, state: 'FAILED', trace: TRACE }], type: 'sink' }
+  const status = {
+    name: 'shop',
+    connector: part,
+    tasks: [{ id: 0, ...part, state: 'FAILED', trace: TRACE }],
+    type: 'sink',
+  }
   const responses: Readonly<Record<string, unknown>> = {
     '/connectors': { shop: { status, info: { config } } },
     '/connectors/shop/config': config,

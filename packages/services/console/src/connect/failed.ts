@@ -2,7 +2,7 @@
 import type { Clock } from '@ottla/base'
 import type { Problem } from '../api-types.ts'
 import { rootCause } from './reason.ts'
-import type { ConnectWorker, ExpandedConnector } from './worker.ts'
+import type { ConnectWorker } from './worker.ts'
 
 const POLL_INTERVAL_MS = 5000
 
@@ -32,7 +32,7 @@ export class FailedConnectors {
     this.#nextPollMs = Infinity
     try {
       const path = '/connectors?expand=status'
-      const found = await this.#worker.get<Record<string, Pick<ExpandedConnector, 'status'>>>(path, this.#closed.signal)
+      const found = await this.#worker.get('statuses', path, this.#closed.signal)
       this.#problems = Object.entries(found).flatMap(([subject, { status }]): Problem[] => {
         const failed = [status.connector, ...status.tasks].filter(({ state }) => state === 'FAILED')
         if (failed.length === 0) return []

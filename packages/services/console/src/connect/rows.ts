@@ -1,12 +1,12 @@
 /** Converts a worker's responses to API rows. */
 
-import type { ConnectorStatus } from '@ottla/client/connect-rest'
+import type { ConfigInfo, ConnectorStatus } from '@ottla/client/connect-rest'
 import type { ConnectorRow, ConnectorStatusWord, FormField } from '../api-types.ts'
 import type { Call } from '../http/route.ts'
 import { timeLagOf, totalLag } from '../watch/group-status.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import { rootCause } from './reason.ts'
-import type { ConfigInfo, ExpandedConnector } from './worker.ts'
+import type { ExpandedConnector } from './worker.ts'
 
 export function connectorRow(
   name: string,
@@ -70,7 +70,7 @@ export function formField({ definition, value }: ConfigInfo): FormField {
     isRequired: required,
     isImportant: importance === 'HIGH',
     byDefault,
-    explanation: warning === null ? documentation : '',
+    explanation: warning === null ? (documentation ?? '') : '',
     choices: value.recommended_values,
     errors: value.errors,
     warning,

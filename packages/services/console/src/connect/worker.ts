@@ -1,5 +1,10 @@
 /** A client for a Kafka Connect worker, either Ottla's or Apache Kafka's. */
-import { type ConnectFailure, type ConnectorStatus, connectRequest } from '@ottla/client/connect-rest'
+import {
+  type ConnectFailure,
+  type ConnectorStatus,
+  type ConnectResponses,
+  connectRequest,
+} from '@ottla/client/connect-rest'
 import { ApiError } from '../http/route.ts'
 import { resolveAddress, type ServiceAddress } from '../service-address.ts'
 
@@ -9,25 +14,6 @@ const TIMEOUT_MS = 15_000
 export interface ExpandedConnector {
   readonly status: ConnectorStatus
   readonly info: { readonly config: Readonly<Record<string, string>> }
-}
-
-/** A setting as the worker describes and checks it. */
-export interface ConfigInfo {
-  readonly definition: {
-    readonly name: string
-    readonly type: string
-    readonly required: boolean
-    readonly default_value: string | null
-    readonly importance: string
-    readonly documentation: string
-    readonly group: string | null
-  }
-  readonly value: {
-    readonly value: string | null
-    readonly recommended_values: readonly string[]
-    readonly errors: readonly string[]
-    readonly visible: boolean
-  }
 }
 
 interface Request {
@@ -45,13 +31,25 @@ export class ConnectWorker {
   }
 
   /** Throws an ApiError with the reason of the worker. */
-  async request<T>(path: string, { method = 'POST', body, signal }: Request): Promise<T> {
+  async request<Kind extends keyof ConnectResponses>(
+    expected: Kind,
+    path: string,
+    { method = 'POST', body, signal }: Request,
+  ): Promise<ConnectResponses[Kind]> {
     const { url, authorization } = await resolveAddress(this.#address)
-    return await connectRequest(url, { authorization, method, path, body, signal, timeoutMs: TIMEOUT_MS }, apiErrorOf)
+    return await connectRequest(
+      url,
+      { expected, authorization, method, path, body, signal, timeoutMs: TIMEOUT_MS },
+      apiErrorOf,
+    )
   }
 
-  async get<T>(path: string, signal: AbortSignal): Promise<T> {
-    return await this.request(path, { method: 'GET', signal })
+  async get<Kind extends keyof ConnectResponses>(
+    expected: Kind,
+    path: string,
+    signal: AbortSignal,
+  ): Promise<ConnectResponses[Kind]> {
+    return await this.request(expected, path, { method: 'GET', signal })
   }
 }
 

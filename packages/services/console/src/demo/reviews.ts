@@ -3,7 +3,7 @@
  */
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type Admin, type Producer, partial } from '@ottla/client'
-import { bytesToSend, encodeJsonText, RegistryClient, type SchemaError, type StoredVersion } from '@ottla/schema'
+import { bytesToSend, encodeJsonText, RegistryClient, type SchemaError } from '@ottla/schema'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 import { PRODUCTS } from './names.ts'
@@ -76,7 +76,7 @@ export class Reviews {
     await Promise.allSettled([this.#prepared])
     // Soft-delete, then hard-delete. Otherwise the next demo would begin at version 3.
     for (const step of ['', '?permanent=true']) {
-      await this.#registry.call('DELETE', `/subjects/${SUBJECT}${step}`).catch((error: SchemaError) => {
+      await this.#registry.request('numbers', 'DELETE', `/subjects/${SUBJECT}${step}`).catch((error: SchemaError) => {
         if (error.status === NOT_FOUND) return
         const details = { subject: SUBJECT, error: error.message }
         this.#logger.log('warn', 'console: the schema of the demo was not deleted', details)
@@ -88,7 +88,7 @@ export class Reviews {
   /** Resolves to the reason why the demo cannot use the registry, or null. */
   async #unavailableReason(): Promise<string | null> {
     try {
-      const { schema } = await this.#registry.call<StoredVersion>('GET', `/subjects/${SUBJECT}/versions/latest`)
+      const { schema } = await this.#registry.request('version', 'GET', `/subjects/${SUBJECT}/versions/latest`)
       // An earlier demo may have had no time to delete its subject.
       return schema.includes(SCHEMA_DOC) ? null : `somebody else has registered ${SUBJECT}`
     } catch (error) {

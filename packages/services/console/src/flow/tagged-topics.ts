@@ -1,4 +1,4 @@
-import { type ClassifiedField, classifiedFields, RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
+import { type ClassifiedField, classifiedFields, RegistryClient, SchemaError } from '@ottla/schema'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 import type { TopicField } from './tags.ts'
@@ -15,7 +15,7 @@ export class TaggedTopics {
     signal: AbortSignal,
   ): Promise<{ fields: TopicField[]; unread: string[] }> {
     const registry = new RegistryClient(registryConnection(address, REGISTRY_TIMEOUT_MS))
-    const versions = await registry.call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
+    const versions = await registry.request('versions', 'GET', '/schemas?latestOnly=true')
     const subjects = new Set(versions.map(({ subject }) => subject))
     for (const subject of this.#parsed.keys()) {
       if (!subjects.has(subject)) this.#parsed.delete(subject)

@@ -11,10 +11,11 @@ export async function newestSchema(registry: ServiceAddress | null, topic: strin
   const { RegistryClient } = await import('@ottla/schema')
   const path = `/subjects/${encodeURIComponent(`${topic}-value`)}/versions/latest`
   try {
-    const { id, schema } = await new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS)).call<{
-      id: number
-      schema: string
-    }>('GET', path)
+    const { id, schema } = await new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS)).request(
+      'version',
+      'GET',
+      path,
+    )
     return { id, text: schema, problem: null }
   } catch (error) {
     const { status, message } = error as Error & { readonly status?: number | null }

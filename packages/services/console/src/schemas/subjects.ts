@@ -1,5 +1,6 @@
 /** Reads and changes the subjects of a schema registry: of Ottla, or of Confluent. */
 import type { CpuQuota } from '@ottla/base'
+import type { RegistryResponses } from '@ottla/schema'
 import {
   errorLocation,
   formats,
@@ -31,13 +32,6 @@ export interface NewSchema {
   readonly references: readonly SchemaReference[]
 }
 
-interface CompatibilityResponse {
-  readonly is_compatible: boolean
-  readonly messages?: readonly string[]
-  /** Only Ottla's registry sends these. */
-  readonly problems?: readonly SchemaProblem[]
-}
-
 const NOT_FOUND = 404
 const INVALID = 422
 /** Parsing blocks the event loop that all users of the console share. */
@@ -56,19 +50,19 @@ export class Subjects {
   }
 
   async list(): Promise<SubjectRow[]> {
-    const newest = await this.#registry.call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
+    const newest = await this.#registry.request('versions', 'GET', '/schemas?latestOnly=true')
     return newest.map((one) => this.#row(one)).sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
   async defaultLevel(): Promise<string> {
-    return (await this.#registry.call<{ compatibilityLevel: string }>('GET', '/config')).compatibilityLevel
+    return (await this.#registry.request('globalConfig', 'GET', '/config')).compatibilityLevel
   }
 
   async page(subject: string): Promise<Omit<SubjectPage, 'mayChange'>> {
     const [newest, versions, own, defaultLevel] = await Promise.all([
       this.#fetchVersion(subject, 'latest'),
       this.#versions(subject),
-      this.#find<{ compatibilityLevel?: string }>('GET', `/config/${encodeURIComponent(subject)}`),
+      this.#find('config', 'GET', `/config/${encodeURIComponent(subject)}`),
       this.defaultLevel(),
     ])
     return { subject: this.#row(newest), versions, ownLevel: own?.compatibilityLevel ?? null, defaultLevel }
@@ -81,7 +75,7 @@ export class Subjects {
 
   /** Resolves to null if the registry has no such subject. */
   async newest(subject: string): Promise<SchemaVersion | null> {
-    const stored = await this.#find<StoredVersion>('GET', `${pathOf(subject)}/versions/latest`)
+    const stored = await this.#find('version', 'GET', `${pathOf(subject)}/versions/latest`)
     return stored === null ? null : versionOf(stored)
   }
 
@@ -106,12 +100,13 @@ export class Subjects {
   /** Delegates to the registry, so that the result matches an actual registration. */
   async check(subject: string, schema: NewSchema): Promise<SchemaVerdict> {
     try {
-      const same = await this.#find<StoredVersion>('POST', pathOf(subject), schema)
+      const same = await this.#find('version', 'POST', pathOf(subject), schema)
       if (same !== null) return { mistake: null, problems: [], sameAs: same.version }
       const path = `/compatibility${pathOf(subject)}/versions?verbose=true&problems=true`
-      const response = await this.#registry.call<CompatibilityResponse>('POST', path, schema)
+      const response = await this.#registry.request('compatibility', 'POST', path, schema)
       const messages = response.is_compatible ? [] : (response.messages ?? ['the registry gave no reason'])
-      return { mistake: null, problems: response.problems ?? messages.map(problemOf), sameAs: null }
+      const problems = response.problems?.map((problem) => ({ rule: null, path: null, ...problem }))
+      return { mistake: null, problems: problems ?? messages.map(problemOf), sameAs: null }
     } catch (error) {
       if (!(error instanceof SchemaError) || error.status !== INVALID) throw error
       const location = await this.#locateError(schema)
@@ -133,22 +128,23 @@ export class Subjects {
   }
 
   async register(subject: string, schema: NewSchema): Promise<void> {
-    await this.#registry.call('POST', `${pathOf(subject)}/versions`, schema)
+    await this.#registry.request('registered', 'POST', `${pathOf(subject)}/versions`, schema)
   }
 
   /** With null, the subject gets the level of the registry. Its other settings stay. */
   async setLevel(subject: string, level: string | null): Promise<void> {
     const path = `/config/${encodeURIComponent(subject)}`
-    if (level !== null) return void (await this.#registry.call('PUT', path, { compatibility: level }))
-    const { compatibilityLevel, ...others } = (await this.#find<{ compatibilityLevel?: string }>('GET', path)) ?? {}
+    if (level !== null)
+      return void (await this.#registry.request('changedLevel', 'PUT', path, { compatibility: level }))
+    const { compatibilityLevel, ...others } = (await this.#find('config', 'GET', path)) ?? {}
     if (compatibilityLevel === undefined) return
     // A registry can only delete all settings of a subject.
-    await this.#registry.call('DELETE', path)
-    if (Object.keys(others).length > 0) await this.#registry.call('PUT', path, others)
+    await this.#registry.request('changedConfig', 'DELETE', path)
+    if (Object.keys(others).length > 0) await this.#registry.request('changedConfig', 'PUT', path, others)
   }
 
   async delete(subject: string): Promise<void> {
-    await this.#registry.call('DELETE', pathOf(subject))
+    await this.#registry.request('numbers', 'DELETE', pathOf(subject))
   }
 
   async #incompatibilities(
@@ -163,17 +159,22 @@ export class Subjects {
   }
 
   async #fetchVersion(subject: string, version: string): Promise<StoredVersion> {
-    return await this.#registry.call('GET', `${pathOf(subject)}/versions/${encodeURIComponent(version)}`)
+    return await this.#registry.request('version', 'GET', `${pathOf(subject)}/versions/${encodeURIComponent(version)}`)
   }
 
   async #versions(subject: string): Promise<number[]> {
-    return await this.#registry.call('GET', `${pathOf(subject)}/versions`)
+    return await this.#registry.request('numbers', 'GET', `${pathOf(subject)}/versions`)
   }
 
   /** Resolves to null if the registry does not have it. */
-  async #find<T>(method: string, path: string, body?: object): Promise<T | null> {
+  async #find<Kind extends keyof RegistryResponses>(
+    expected: Kind,
+    method: string,
+    path: string,
+    body?: object,
+  ): Promise<RegistryResponses[Kind] | null> {
     try {
-      return await this.#registry.call<T>(method, path, body)
+      return await this.#registry.request(expected, method, path, body)
     } catch (error) {
       if (error instanceof SchemaError && error.status === NOT_FOUND) return null
       throw error

@@ -50,7 +50,7 @@ export async function resolveWriter(caller: Caller, choice: SchemaChoice): Promi
       return { ...(await writerVersion(registry, subject, own, true)), subject }
     }
     const path = `/subjects/${encodeURIComponent(subject)}/versions/${version ?? 'latest'}`
-    const found = id ?? (await registry.call<{ id: number }>('GET', path)).id
+    const found = id ?? (await registry.request('registered', 'GET', path)).id
     const known = await schemaForWriter(registry, subject, found)
     // Otherwise a caller could avoid the compatibility rules of the subject.
     if (id !== undefined && (await registry.find(subject, known)) === null) {

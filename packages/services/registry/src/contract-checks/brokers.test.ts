@@ -25,7 +25,7 @@ const TAGS = { '$.email': ['PII'] }
 async function declare(topic: string, ruleSet: object, tags = {}, level = 'value', to = registry): Promise<number> {
   const metadata = { tags, properties: { 'ottla.enforce': level } }
   const body = { schemaType: 'JSON', schema: JSON.stringify(PERSON), metadata, ruleSet }
-  return (await to.call<{ id: number }>('POST', `/subjects/${topic}-value/versions`, body)).id
+  return (await to.request('registered', 'POST', `/subjects/${topic}-value/versions`, body)).id
 }
 
 /** As a client that knows no rules sends it. */
@@ -117,7 +117,7 @@ it.each([
   const email = { name: 'email', type: ['null', 'string'], 'confluent:tags': ['PII'] }
   const serde = avro({ type: 'record', name: 'P', fields: [{ name: 'age', type: 'int' }, email] } as object)
   const body = { schema: serde.definition.text, metadata: { properties: { 'ottla.enforce': 'value' } }, ruleSet }
-  const { id } = await registry.call<{ id: number }>('POST', `/subjects/${topic}-value/versions`, body)
+  const { id } = await registry.request('registered', 'POST', `/subjects/${topic}-value/versions`, body)
   const plain = Buffer.concat([Buffer.of(0, 0, 0, 0, id, 72, 2, 2 * SECRET.length), Buffer.from(SECRET)])
   await vi.waitFor(
     () => expect(producer.send(topic, { value: plain })).rejects.toThrow(/"hide" is broken: .* is not encrypted/),

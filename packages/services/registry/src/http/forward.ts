@@ -3,8 +3,7 @@
  * that to the primary with a ticket.
  */
 
-import { responseText } from '@ottla/base'
-import { forward } from '@ottla/http/light'
+import { HttpClient } from '@ottla/http-client'
 import type { PeerAuthenticator } from '@ottla/service-kit'
 import type { Election, Primary } from '../election.ts'
 import { RegistryError } from '../errors.ts'
@@ -53,13 +52,21 @@ export async function forwardToPrimary(
   }
   const own: Record<string, string> = { [FORWARDED]: 'true', [PRINCIPAL]: Buffer.from(principal).toString('base64url') }
   if (tickets !== null) own[TICKET] = await tickets.issueTicket(scopeOf(primary.memberId, request), enforcing)
-  const upstream = { url: target.origin, ca: tls?.ca, headers: own, idleTimeoutMs: TIMEOUT_MS }
+  const http = new HttpClient({ timeoutMs: TIMEOUT_MS, isPeer: true, tls: tls && { ca: tls.ca } })
   const passed = Object.fromEntries([...headers].filter(([name]) => FORWARDED_HEADERS.includes(name)))
   try {
-    const response = await forward(upstream, { method, path: pathOf(request), headers: passed, body })
-    return { status: response.status, text: await responseText(response) }
+    const { status, text } = await http.send({
+      url: target.origin,
+      path: pathOf(request),
+      method,
+      headers: { ...passed, ...own },
+      body,
+    })
+    return { status, text }
   } catch (error) {
     throw new RegistryError(50003, `the primary registry ${primary.url} does not respond: ${(error as Error).message}`)
+  } finally {
+    http.close()
   }
 }
 

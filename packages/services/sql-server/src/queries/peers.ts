@@ -1,11 +1,12 @@
 /** Servers read each other's state stores. The sender signs the receiver, the time and the path of each request. */
-import { type Clock, LruCache, responseText } from '@ottla/base'
+import { type Clock, LruCache } from '@ottla/base'
+import { HttpClient } from '@ottla/http-client'
 import type { PeerSigner } from '@ottla/service-kit'
 import { FORBIDDEN, ServerError } from '../errors.ts'
 import type { CommandLog } from '../statements/command-log.ts'
 
 export const SIGNATURE_HEADER = 'ottla-peer'
-const TIMEOUT_MS = 5000
+const http = new HttpClient({ timeoutMs: 5000, isPeer: true })
 const MAX_CLOCK_SKEW_MS = 60_000
 /** Far shorter than the retention of tombstones, so that a server that starts later still finds the key's proof. */
 const KEY_ROTATION_MS = 600_000
@@ -36,18 +37,14 @@ export class Peers {
   async queryPeer(address: string, queryId: string, path: string): Promise<{ status: number; text: string } | null> {
     const peer = this.#log.peers.get(address)
     if (peer === undefined) return null
-    // `fetch` normalizes the URL, and the signature must cover what the receiver sees.
+    // The client normalizes the URL, and the signature must cover what the receiver sees.
     const { pathname, search } = new URL(`/peers/${encodeURIComponent(queryId)}${path}`, this.#url)
     const target = pathname + search
     try {
       const sign = await this.#signer()
       const time = this.#clock.now().toFixed()
-      const response = await fetch(peer.url + target, {
-        headers: { [SIGNATURE_HEADER]: `${time} ${sign([address, time, target])}` },
-        redirect: 'error',
-        signal: AbortSignal.timeout(TIMEOUT_MS),
-      })
-      return { status: response.status, text: await responseText(response) }
+      const headers = { [SIGNATURE_HEADER]: `${time} ${sign([address, time, target])}` }
+      return await http.send({ url: peer.url, path: target, headers })
     } catch {
       return null
     }

@@ -1,6 +1,7 @@
 /** All requests to the OpenID provider. Only this file imports openid-client, and the first login loads it. */
-import { type Clock, isSecureUrl, type Logger, responseText } from '@ottla/base'
+import { type Clock, isSecureUrl, type Logger } from '@ottla/base'
 import { type Grant, tokenExpiryMs } from '@ottla/http/auth'
+import { libraryFetch } from '@ottla/http-client'
 import type { OidcSettings } from '@ottla/server'
 import * as oidc from 'openid-client'
 import { readClientSecret } from './client-secret.ts'
@@ -133,9 +134,7 @@ function clientAuthentication(settings: OidcSettings): oidc.ClientAuth {
 
 const boundedFetch: oidc.CustomFetch = async (url, options) => {
   if (!isSecureUrl(new URL(url))) throw new Error(`the endpoint ${url} does not use TLS`)
-  const response = await fetch(url, options as RequestInit)
-  const body = await responseText(response, MAX_RESPONSE_BYTES)
-  return new Response(body || null, { status: response.status, headers: response.headers })
+  return await libraryFetch(url, options as RequestInit, MAX_RESPONSE_BYTES)
 }
 
 /** Takes only the messages, because the library attaches whole responses, with their tokens, to its errors. */

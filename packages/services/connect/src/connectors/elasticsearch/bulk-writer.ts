@@ -1,6 +1,8 @@
 /** Sends bulk requests, and resolves the conflicts that arise when offsets are reused. */
 import { isDeepStrictEqual } from 'node:util'
 import { parseJson } from '@ottla/base'
+import { type HttpResponse } from '@ottla/http-client'
+import * as v from 'valibot'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import { digestOf } from '../../fingerprint.ts'
@@ -26,15 +28,19 @@ export interface ItemError {
   readonly reason: string
 }
 
-interface StoredDocument {
-  readonly _source?: unknown
-  readonly error?: ItemError
-}
+const Failure = v.object({ type: v.string(), reason: v.nullish(v.string()) })
+const StoredDocument = v.object({ _source: v.optional(v.unknown()), error: v.optional(Failure) })
+const MultiGetResponse = v.object({ docs: v.array(StoredDocument) })
+const BulkResponse = v.object({
+  items: v.array(
+    v.record(v.string(), v.object({ _index: v.string(), status: v.number(), error: v.optional(Failure) })),
+  ),
+})
 
 interface ItemResult {
   readonly _index: string
   readonly status: number
-  readonly error?: ItemError
+  readonly error: ItemError | undefined
 }
 
 interface Conflict {
@@ -83,9 +89,12 @@ export class BulkWriter {
     })
   }
 
-  async #read(targets: readonly Operation['target'][]): Promise<readonly StoredDocument[]> {
-    const response = await this.#client.request('POST', '/_mget', JSON.stringify({ docs: targets }))
-    return (requireSuccess(response, 'to read existing documents').body as { readonly docs: StoredDocument[] }).docs
+  async #read(targets: readonly Operation['target'][]): Promise<v.InferInput<typeof StoredDocument>[]> {
+    return await this.#client.request('POST', '/_mget', JSON.stringify({ docs: targets }), (response) => {
+      const { docs } = requireSuccess(response, 'to read existing documents').json(MultiGetResponse)
+      if (docs.length !== targets.length) throw response.invalid('the response does not have one result per document')
+      return docs
+    })
   }
 
   /**
@@ -106,13 +115,8 @@ export class BulkWriter {
   /** Resolves to the conflicts that no later operation on the same document has superseded, in order. */
   async #send(operations: readonly Operation[]): Promise<Conflict[]> {
     if (operations.length === 0) return []
-    const response = await this.#client.request('POST', '/_bulk', operations.map(linesOf).join(''))
-    const { errors, items } = requireSuccess(response, 'documents').body as {
-      readonly errors: boolean
-      readonly items: readonly Readonly<Record<string, ItemResult>>[]
-    }
-    if (!errors) return []
-    const results = items.map((item) => Object.values(item)[0]!)
+    const body = operations.map(linesOf).join('')
+    const results = await this.#client.request('POST', '/_bulk', body, (response) => resultsOf(operations, response))
     for (const [at, result] of results.entries()) checkResult(operations[at]!, result)
     const conflicts = new Map<string, Conflict[]>()
     for (const [at, { _index: index, status, error }] of results.entries()) {
@@ -127,10 +131,26 @@ export class BulkWriter {
   }
 }
 
+/** Only its own result confirms an operation. */
+function resultsOf(operations: readonly Operation[], response: HttpResponse): ItemResult[] {
+  const { items } = requireSuccess(response, 'documents').json(BulkResponse)
+  const results = items.flatMap((item) => Object.values(item))
+  if (results.length !== operations.length) {
+    throw response.invalid(`the response has ${results.length} results for ${operations.length} operations`)
+  }
+  return results.map(({ error, ...result }) => ({
+    ...result,
+    error: error && { ...error, reason: error.reason ?? '' },
+  }))
+}
+
 /** Throws unless the result is a success, an expected conflict or a malformed document. */
 function checkResult({ action, version, target }: Operation, { status, error }: ItemResult): void {
   if (status === 429 || status >= 500) throw new RetriableError(`the server is busy: ${error?.reason ?? status}`)
-  if (error === undefined) return
+  if (error === undefined) {
+    if (status < 300 || (status === 404 && action === 'delete')) return
+    throw new RetriableError(`the index ${target._index} did not confirm a write (status ${status})`)
+  }
   if (status === CONFLICT && (action === 'create' || version !== null)) return
   if (MALFORMED_ERRORS.has(error.type) && !INDEX_FAULT.test(error.reason)) return
   const message = `the index ${target._index} refuses writes: ${error.type}: ${error.reason}`

@@ -1,75 +1,64 @@
 /** Sends requests to Elasticsearch or OpenSearch. */
-import { parseJson, responseText, type WebAddress, webAddress } from '@ottla/base'
-import { RetriableError } from '../../errors.ts'
+import {
+  basicAuthorization,
+  HttpClient,
+  HttpClientError,
+  type HttpResponse,
+  isTransientStatus,
+  type ResponseSchema,
+} from '@ottla/http-client'
+import type { ConnectionOptions } from '@ottla/io-node'
+import * as v from 'valibot'
+import { ConfigError, RetriableError } from '../../errors.ts'
 import type { SearchConfig } from './config.ts'
 
-export interface ServerReply {
-  readonly status: number
-  readonly body: unknown
-}
+const ErrorResponse = v.object({ error: v.union([v.string(), v.object({ type: v.string(), reason: v.string() })]) })
+
+/** The response to `GET /`. */
+export const ServerInfo: ResponseSchema<object> = v.object({ cluster_name: v.string(), version: v.object({}) })
 
 export class SearchClient {
-  readonly #servers: readonly WebAddress[]
+  readonly #http: HttpClient
+  readonly #urls: readonly string[]
   /** The Authorization header from the config. If null, the credentials in the URL apply. */
   readonly #authorization: string | null
-  readonly #timeoutMs: number
   readonly #signal: AbortSignal
-  /** The index of the server that last responded. */
-  #current = 0
 
-  constructor(config: SearchConfig, signal: AbortSignal) {
+  constructor(config: SearchConfig, tls: ConnectionOptions | undefined, signal: AbortSignal) {
     const { 'connection.username': user, 'connection.password': secret } = config
-    const login = Buffer.from(`${user}:${secret ?? ''}`).toString('base64')
-    this.#servers = config['connection.url'].map(webAddress)
-    this.#authorization = user === null ? null : `Basic ${login}`
-    this.#timeoutMs = config['read.timeout.ms']
+    this.#http = new HttpClient({ timeoutMs: config['read.timeout.ms'], tls })
+    this.#urls = config['connection.url']
+    this.#authorization = user === null ? null : basicAuthorization(user, secret ?? '')
     this.#signal = signal
   }
 
-  /** Throws a RetriableError if the server is unavailable. */
-  async request(method: string, path: string, body: string | null = null): Promise<ServerReply> {
+  /** Resolves to the result of `read`. Throws a RetriableError if the server is unavailable or its response invalid. */
+  async request<T>(method: string, path: string, body: string | null, read: (response: HttpResponse) => T): Promise<T> {
     const type = path === '/_bulk' ? 'application/x-ndjson' : 'application/json'
-    const server = this.#servers[this.#current]!
-    const authorization = this.#authorization ?? server.authorization
-    const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(this.#timeoutMs)])
-    let reply: ServerReply
+    const headers = { authorization: this.#authorization, 'content-type': body && type }
     try {
-      const headers = {
-        ...(authorization === null ? {} : { authorization }),
-        ...(body === null ? {} : { 'content-type': type }),
-      }
-      const response = await fetch(`${server.url.replace(/\/$/, '')}${path}`, { method, headers, body, signal })
-      const text = await responseText(response)
-      reply = { status: response.status, body: text !== '' && isJson(response) ? parseJson(text) : text }
-    } catch (error) {
-      throw this.#failOver(
-        (error as Error).cause instanceof Error ? (error as { cause: Error }).cause : (error as Error),
+      return await this.#http.call(
+        { url: this.#urls, path, method, headers, body, signal: this.#signal },
+        (response) => {
+          if (!isTransientStatus(response.status)) return read(response)
+          throw new RetriableError(`${response.host} cannot be used: ${reasonOf(response)}`)
+        },
       )
+    } catch (error) {
+      if (this.#signal.aborted) throw new RetriableError('the task is stopping')
+      if (!(error instanceof HttpClientError)) throw error
+      throw error.code === 'INVALID_REQUEST' ? new ConfigError(error.message) : new RetriableError(error.message)
     }
-    if (reply.status === 429 || reply.status >= 500) throw this.#failOver(new Error(reasonOf(reply)))
-    return reply
-  }
-
-  /** The next attempt goes to the next server. */
-  #failOver({ message }: Error): RetriableError {
-    const { host } = this.#servers[this.#current]!
-    this.#current = (this.#current + 1) % this.#servers.length
-    return new RetriableError(`${host} cannot be used: ${message}`)
   }
 }
 
 /** Throws on an error response. */
-export function requireSuccess(reply: ServerReply, purpose: string): ServerReply {
-  if (reply.status < 300) return reply
-  throw new Error(`the server refuses ${purpose}: ${reasonOf(reply)}`)
+export function requireSuccess(response: HttpResponse, purpose: string): HttpResponse {
+  if (response.ok) return response
+  throw new Error(`the server refuses ${purpose}: ${reasonOf(response)}`)
 }
 
-function isJson({ headers }: Response): boolean {
-  return headers.get('content-type')?.includes('json') === true
-}
-
-function reasonOf({ status, body }: ServerReply): string {
-  const { error } = (body ?? {}) as { readonly error?: string | { readonly type?: string; readonly reason?: string } }
-  if (typeof error === 'string') return error
-  return error?.reason === undefined ? `status ${status}` : `${error.type}: ${error.reason}`
+function reasonOf(response: HttpResponse): string {
+  const error = response.tryJson(ErrorResponse)?.error ?? `status ${response.status}`
+  return typeof error === 'string' ? error : `${error.type}: ${error.reason}`
 }

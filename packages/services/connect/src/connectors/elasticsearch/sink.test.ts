@@ -38,9 +38,9 @@ async function openSink(
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const body = await text(request)
     response.setHeader('content-type', 'application/json')
-    if (request.url !== '/_bulk') return void response.end('{}')
+    if (request.url !== '/_bulk') return void response.end('{"cluster_name":"search","version":{}}')
     bulks.push(body)
-    const items = left.shift()!.map((index) => ({ index }))
+    const items = left.shift()!.map((result) => ({ index: { _index: 'orders', ...result } }))
     response.end(JSON.stringify({ errors: true, items }))
   }
   const server = createServer((request, response) => void answer(request, response))
@@ -87,11 +87,16 @@ it('recognizes a replayed document behind a rollover alias', async () => {
     { docs: [{ error: { reason: 'alias [orders] has more than one index associated with it' } }] },
     { docs: [{ _source: { a: 1 } }] },
   ]) {
-    request.mockResolvedValueOnce({ status: 200, body })
+    request.mockImplementationOnce(async (_method, _path, _body, read) => read({ ok: true, json: () => body } as never))
   }
   const writer = new BulkWriter({ request } as unknown as SearchClient, { onMalformed: async () => {} })
   await writer.write([operationOf(config, record(1, { a: 1 }))!])
-  expect(request).toHaveBeenLastCalledWith('POST', '/_mget', '{"docs":[{"_index":"orders-2","_id":"Orders+0+1"}]}')
+  expect(request).toHaveBeenLastCalledWith(
+    'POST',
+    '/_mget',
+    '{"docs":[{"_index":"orders-2","_id":"Orders+0+1"}]}',
+    expect.any(Function),
+  )
 })
 
 it('topic.index.map names the index of a topic', () => {
@@ -105,4 +110,12 @@ it.each([true, false])('a warning quotes a value only if records have no secrets
   await task.write([record(4, { day: 'ada@' })])
   expect(JSON.stringify(logged)).toContain('mapper_parsing_exception')
   expect(JSON.stringify(logged).includes('ada@')).toBe(!hasSecrets)
+})
+
+it.each([
+  ['too few results', [{ status: 201 }]],
+  ['a failure without an error', [{ status: 201 }, { status: 404 }]],
+])('writes again after a response with %s', async (_, results) => {
+  const { task } = await openSink([results])
+  await expect(task.write([record(0, { a: 1 }), record(1, { a: 2 })])).rejects.toThrow(RetriableError)
 })

@@ -1,13 +1,17 @@
 /** Stores records as documents in Elasticsearch or OpenSearch. Accepts the settings of Confluent's connector. */
+
+import * as v from 'valibot'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError } from '../../errors.ts'
 import { BulkWriter, type ItemError } from './bulk-writer.ts'
-import { requireSuccess, SearchClient } from './client.ts'
+import { requireSuccess, SearchClient, ServerInfo } from './client.ts'
 import { otherSearchSettings, searchConfig } from './config.ts'
 import { indexOf, type Operation, operationOf } from './document.ts'
 import { mappingOf } from './mapping.ts'
+import { tlsFor } from './tls.ts'
 
 const NOT_FOUND = 404
+const IndexCreated = v.object({ acknowledged: v.boolean() })
 const HIDDEN_REASON = 'the details are hidden, because records have encrypted or tagged data'
 
 export const elasticsearchSink: Connector = sinkConnector({
@@ -21,23 +25,28 @@ export const elasticsearchSink: Connector = sinkConnector({
       : {},
   open: async (context): Promise<SinkTask> => {
     const { config, name, signal, logger, reject, hasSecrets } = context
-    const client = new SearchClient(config, signal)
+    const client = new SearchClient(config, await tlsFor(config), signal)
     const preparedTopics = new Set<string>()
 
     /** The mapping is set when the index is created. */
     const ensureIndex = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
       if (preparedTopics.has(topic)) return
       const path = `/${encodeURIComponent(indexOf(config, topic))}`
-      const { status } = await client.request('HEAD', path)
+      const status = await client.request('HEAD', path, null, (response) => {
+        // Mistaking a login page for the index would leave it without its mapping.
+        const isWebPage = response.ok && response.headers['content-type']?.startsWith('text/html')
+        if (isWebPage) throw response.invalid('the response is a web page')
+        return response.status
+      })
       if (status === NOT_FOUND) {
         const hasTypes = valueSchema?.type === 'struct' && !config['schema.ignore']
         const isTyped = hasTypes && !config['topic.schema.ignore'].includes(topic)
         const body = isTyped ? JSON.stringify({ mappings: mappingOf(valueSchema) }) : null
-        const response = await client.request('PUT', path, body)
-        // Another task may have created it meanwhile.
-        if (!JSON.stringify(response.body).includes('resource_already_exists')) {
-          requireSuccess(response, `the index for ${topic}`)
-        }
+        await client.request('PUT', path, body, (response) => {
+          // Another task may have created it meanwhile.
+          if (response.text.includes('resource_already_exists')) return
+          requireSuccess(response, `the index for ${topic}`).json(IndexCreated)
+        })
       }
       preparedTopics.add(topic)
     }
@@ -56,7 +65,7 @@ export const elasticsearchSink: Connector = sinkConnector({
     const writer = new BulkWriter(client, { ...context, onMalformed })
 
     // Report a wrong address or password at startup, rather than at the first record.
-    requireSuccess(await client.request('GET', '/'), 'the connection')
+    await client.request('GET', '/', null, (response) => requireSuccess(response, 'the connection').json(ServerInfo))
     return {
       write: async (all) => {
         for (let at = 0; at < all.length; at += config['batch.size']) {

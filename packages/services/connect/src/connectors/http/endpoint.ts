@@ -1,11 +1,11 @@
 /** Sends and retries the requests of the HTTP sink. */
 
 import { createHash } from 'node:crypto'
-import { responseText, type WebAddress, webAddress } from '@ottla/base'
+import { HttpClient, HttpClientError, type HttpResponse } from '@ottla/http-client'
 import type { AwsSigner } from '@ottla/object-store/aws'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
 import { ConfigError, DataError } from '../../errors.ts'
-import { cappedTimeout, pause } from '../../timers.ts'
+import { pause } from '../../timers.ts'
 import { formats, signatureHeaders } from './formats.ts'
 import type { HttpSinkConfig } from './sink-config.ts'
 
@@ -31,7 +31,7 @@ type EndpointContext = Pick<SinkContext<never>, 'reportRetry' | 'throwIfStale'>
 
 export class Endpoint {
   readonly #config: HttpSinkConfig
-  readonly #address: WebAddress
+  readonly #http: HttpClient
   readonly #headers: Readonly<Record<string, string>>
   readonly #context: EndpointContext
   /** The `performance.now()` time until which the server has asked us to back off. */
@@ -41,8 +41,8 @@ export class Endpoint {
   constructor(config: HttpSinkConfig, context: EndpointContext) {
     this.#config = config
     this.#context = context
-    this.#address = webAddress(config['http.url'])
-    const authorization = config['http.headers.authorization'] ?? this.#address.authorization
+    this.#http = new HttpClient({ timeoutMs: config['http.timeout'] * 1000, redirect: 'manual' })
+    const authorization = config['http.headers.authorization']
     this.#headers = {
       ...(authorization === null ? {} : { authorization }),
       ...Object.fromEntries(config['http.headers.additional'].map(parseHeader)),
@@ -78,16 +78,15 @@ export class Endpoint {
 
   /** Returns false if the server is busy, which does not count as a failed attempt. */
   async #post(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<boolean> {
-    const { host } = this.#address
-    const response = await this.#fetch(await this.#signForAws(headers, body), body, signal)
-    const { status } = response
+    const response = await this.#request(await this.#signForAws(headers, body), body, signal)
+    const { host, status } = response
     // Lambda responds with 200 even if the function threw.
-    if (response.headers.has('x-amz-function-error')) {
+    if ('x-amz-function-error' in response.headers) {
       throw new RecordRejectedError(`the function at ${host} has failed`)
     }
     if (response.ok) return true
     const message = `${host} responded with ${status}`
-    const retryAfter = response.headers.get('retry-after')
+    const retryAfter = response.headers['retry-after'] ?? null
     if (status === 429 || (status === 503 && retryAfter !== null)) {
       const ms = parseRetryAfter(retryAfter, Date.now()) ?? this.#config['retry.backoff.ms']
       const until = performance.now() + Math.min(MAX_BACKOFF_MS, Math.max(MIN_BACKOFF_MS, ms))
@@ -109,27 +108,20 @@ export class Endpoint {
       secretAccessKey: this.#config['aws.secret.access.key'] ?? undefined,
     })
     const headers = { ...given, 'x-amz-content-sha256': createHash('sha256').update(body).digest('hex') }
-    return await this.#awsSigner({ method: 'POST', url: this.#address.url, region, service: 'lambda', headers })
+    return await this.#awsSigner({ method: 'POST', url: this.#config['http.url'], region, service: 'lambda', headers })
   }
 
-  async #fetch(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<Response> {
-    const seconds = this.#config['http.timeout']
-    const timeout = AbortSignal.timeout(cappedTimeout(seconds * 1000))
+  async #request(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<HttpResponse> {
+    const { 'http.url': url, 'http.timeout': seconds } = this.#config
     try {
-      // A redirect could point into the worker's network, and a 301 or 302 would drop the body.
-      const options = { method: 'POST', headers, body, redirect: 'manual' } as const
-      const response = await fetch(this.#address.url, { ...options, signal: AbortSignal.any([signal, timeout]) })
-      // Draining the response frees the connection for reuse.
-      await responseText(response)
-      return response
+      return await this.#http.send({ url, method: 'POST', headers, body, signal })
     } catch (error) {
-      // Network errors have a cause. Others, such as an invalid header, would fail again.
-      const { cause } = error as { readonly cause?: NodeJS.ErrnoException }
-      if (cause instanceof Error) {
-        throw new UnavailableError(`${this.#address.host} cannot be reached: ${cause.message || cause.code}`, { cause })
-      }
-      if (!timeout.aborted) throw error
-      const message = `${this.#address.host} did not respond within ${seconds} s (http.timeout)`
+      if (!(error instanceof HttpClientError)) throw error
+      // These would fail again, so they must not be retried without limit.
+      if (error.code === 'INVALID_REQUEST' || error.code === 'RESPONSE_TOO_LARGE') throw error
+      const { host } = new URL(url)
+      if (error.code !== 'TIMED_OUT') throw new UnavailableError(`${host} cannot be reached: ${error.reason}`)
+      const message = `${host} did not respond within ${seconds} s (http.timeout)`
       throw this.#config['http.record.errors'].includes('timeout')
         ? new RecordRejectedError(message)
         : new UnavailableError(message)

@@ -22,7 +22,7 @@ export const httpSink: Connector = sinkConnector({
       'http.ssl.truststore.password',
     ]),
     refused('Specify a token in http.headers.authorization.', ['http.authorization.type'], ['none', 'static']),
-    refused('The worker connects directly.', ['http.proxy.host']),
+    refused("Set NODE_USE_ENV_PROXY=1 and HTTPS_PROXY in the worker's environment.", ['http.proxy.host']),
     refused(
       'Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.',
       ['http.ssl.trust.all.certs', 'http.ssl.truststore.location'],

@@ -1,12 +1,13 @@
 /** Polls an HTTP endpoint for JSON, and emits each item of the response. */
 
-import { Decimal, parseJson, responseText, webAddress } from '@ottla/base'
+import { Decimal, parseJson } from '@ottla/base'
+import { HttpClient, type HttpClientError, isTransientStatus } from '@ottla/http-client'
 import { int, long, password, string } from '../../config/key.ts'
 import type { Config } from '../../config/read.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
 import { isFields, kindOf } from '../../data/values.ts'
 import { DataError, RetriableError } from '../../errors.ts'
-import { cappedTimeout, pause } from '../../timers.ts'
+import { pause } from '../../timers.ts'
 import { withReconnect } from '../reconnect.ts'
 
 const OFFSET = '${offset}'
@@ -98,21 +99,18 @@ async function checkForRestore(
 }
 
 async function fetchItems(settings: Settings, offset: string, signal: AbortSignal): Promise<readonly unknown[]> {
+  const url = settings['http.url'].replaceAll(OFFSET, encodeURIComponent(offset))
+  const headers = { accept: 'application/json', authorization: settings['http.headers.authorization'] }
+  const http = new HttpClient({ timeoutMs: settings['http.timeout'] * 1000, redirect: 'follow' })
   const {
-    url,
     host,
-    authorization: login,
-  } = webAddress(settings['http.url'].replaceAll(OFFSET, encodeURIComponent(offset)))
-  const authorization = settings['http.headers.authorization'] ?? login
-  const headers = { accept: 'application/json', ...(authorization === null ? {} : { authorization }) }
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(cappedTimeout(settings['http.timeout'] * 1000))])
-  const [status, body] = await fetch(url, { headers, signal: limit })
-    .then(async (response) => [response.status, await responseText(response)] as const)
-    .catch((error: unknown) => {
-      throw new RetriableError(`${host} does not respond`, { cause: error })
-    })
+    status,
+    text: body,
+  } = await http.send({ url, headers, signal }).catch((error: HttpClientError) => {
+    throw error.code === 'INVALID_REQUEST' ? error : new RetriableError(error.message)
+  })
   if (status >= 300) {
-    throw new (status >= 500 || status === 429 ? RetriableError : Error)(`${host} responded with ${status}`)
+    throw new (isTransientStatus(status) ? RetriableError : Error)(`${host} responded with ${status}`)
   }
   if (body === '') return []
   const parsed = parseJson(body)

@@ -1,7 +1,16 @@
 /** A client for Iceberg's REST catalog. */
 import { createHash } from 'node:crypto'
-import { parseJson, responseText, stringifyJson } from '@ottla/base'
+import { stringifyJson } from '@ottla/base'
+import {
+  HttpClient,
+  type HttpClientError,
+  type HttpRequest,
+  type HttpResponse,
+  isTransientStatus,
+  type ResponseSchema,
+} from '@ottla/http-client'
 import { type AwsSigner, awsSigner } from '@ottla/object-store/aws'
+import * as v from 'valibot'
 import { type Props, withPrefix } from '../../config/read.ts'
 import { type Fields, isFields, settingsOf } from '../../data/values.ts'
 import { ConfigError, RetriableError } from '../../errors.ts'
@@ -9,11 +18,14 @@ import { throwConnectorError } from '../object-store.ts'
 import type { IcebergConfig } from './config.ts'
 import { type Properties, parseTable, type Table } from './metadata.ts'
 
-interface Reply {
-  readonly status: number
-  readonly body: Fields
-  readonly isJson: boolean
-}
+const AnyFields = v.custom<Fields>(isFields)
+const CatalogConfig = v.pipe(
+  AnyFields,
+  v.check((body) => 'defaults' in body || 'overrides' in body),
+)
+/** The response to a load or a commit. `parseTable` checks the details. */
+const TableResponse = v.object({ metadata: v.object({}) })
+const TokenResponse = v.object({ access_token: v.pipe(v.string(), v.regex(/^[!-~]+$/)) })
 
 const asFields = (value: unknown): Fields => (isFields(value) ? value : {})
 
@@ -49,11 +61,10 @@ export class Catalog {
     if (this.#settings !== null) return this.#settings
     const warehouse = this.#config['iceberg.catalog.warehouse']
     const query = warehouse === null ? '' : `?warehouse=${encodeURIComponent(warehouse)}`
-    const { body, isJson } = requireSuccess(
-      await this.#request('GET', `/v1/config${query}`),
-      'to return its configuration',
-    )
-    if (!isJson) throw new ConfigError('the server is not an Iceberg REST catalog. Check iceberg.catalog.uri')
+    const response = await this.#request('GET', `/v1/config${query}`)
+    const body = requireSuccess(response, 'to return its configuration').tryJson(CatalogConfig)
+    if (body === undefined)
+      throw new ConfigError('the server is not an Iceberg REST catalog. Check iceberg.catalog.uri')
     this.#settings = {
       ...settingsOf(asFields(body['defaults'])),
       ...this.#connectorSettings,
@@ -64,8 +75,8 @@ export class Catalog {
 
   /** null if the table does not exist. */
   async load(name: string): Promise<Table | null> {
-    const reply = await this.#request('GET', await this.#pathOf(name))
-    return reply.status === 404 ? null : await this.#table(name, requireSuccess(reply, `to load ${name}`))
+    const response = await this.#request('GET', await this.#pathOf(name))
+    return response.status === 404 ? null : await this.#table(name, requireSuccess(response, `to load ${name}`))
   }
 
   /** Also creates the namespace. If another task wins the race, returns that task's table. */
@@ -74,12 +85,13 @@ export class Catalog {
     const path = (await this.#pathOf(name)).replace(/\/[^/]*$/, '')
     for (let count = 1; count < levels.length; count++) {
       const namespace = levels.slice(0, count)
-      const reply = await this.#request('POST', `${await this.#root()}/namespaces`, { namespace, properties: {} })
+      const response = await this.#request('POST', `${await this.#root()}/namespaces`, { namespace, properties: {} })
       // A user may be allowed to create tables only.
-      if (reply.status !== 409 && reply.status !== 403) requireSuccess(reply, `to create ${namespace.join('.')}`)
+      if (response.status !== 409 && response.status !== 403)
+        requireSuccess(response, `to create ${namespace.join('.')}`)
     }
-    const reply = await this.#request('POST', path, { name: levels.at(-1), ...definition })
-    if (reply.status !== 409) requireSuccess(reply, `to create ${name}`)
+    const response = await this.#request('POST', path, { name: levels.at(-1), ...definition })
+    if (response.status !== 409) requireSuccess(response, `to create ${name}`)
     const table = await this.load(name)
     if (table === null) throw new RetriableError(`the catalog does not show the new table ${name} yet`)
     return table
@@ -88,23 +100,23 @@ export class Catalog {
   /** Returns false if the table has changed, so that a requirement does not hold. */
   async commit(table: Table, requirements: readonly Fields[], updates: readonly Fields[]): Promise<boolean> {
     const levels = table.name.split('.')
-    const reply = await this.#request('POST', await this.#pathOf(table.name), {
+    const response = await this.#request('POST', await this.#pathOf(table.name), {
       identifier: { namespace: levels.slice(0, -1), name: levels.at(-1) },
       requirements: [{ type: 'assert-table-uuid', uuid: table['table-uuid'] }, ...requirements],
       updates,
     })
-    if (reply.status === 409) return false
+    if (response.status === 409) return false
     // A concurrent commit to another branch can claim the sequence number, which some catalogs report as 400.
-    if (reply.status === 400) {
+    if (response.status === 400) {
       const now = await this.load(table.name)
       if (now !== null && now['last-sequence-number'] !== table['last-sequence-number']) return false
     }
-    requireSuccess(reply, `a commit to ${table.name}`)
+    confirmedBody(requireSuccess(response, `a commit to ${table.name}`), TableResponse)
     return true
   }
 
-  async #table(name: string, { body }: Reply): Promise<Table> {
-    const table = parseTable(name, body)
+  async #table(name: string, response: HttpResponse): Promise<Table> {
+    const table = parseTable(name, confirmedBody(response, TableResponse))
     return { ...table, config: { ...(await this.settings()), ...table.config } }
   }
 
@@ -119,7 +131,7 @@ export class Catalog {
     return `${await this.#root()}/namespaces/${levels.slice(0, -1).join(separator)}/tables/${levels.at(-1)}`
   }
 
-  async #request(method: string, path: string, content?: Fields): Promise<Reply> {
+  async #request(method: string, path: string, content?: Fields): Promise<HttpResponse> {
     const url = this.#uri + path
     const body = content === undefined ? null : stringifyJson(content)
     const credential = this.#config['iceberg.catalog.credential']
@@ -136,9 +148,9 @@ export class Catalog {
         const service = this.#config['iceberg.catalog.rest.signing-name']
         headers = await this.#awsSigner({ method, url, headers, region, service }).catch(throwConnectorError)
       }
-      const reply = await this.#send(url, { method, headers, body })
-      const hasExpired = reply.status === 401 || reply.status === 419
-      if (!hasExpired || credential === null || isNew) return reply
+      const response = await this.#send({ url, method, headers, body })
+      const hasExpired = response.status === 401 || response.status === 419
+      if (!hasExpired || credential === null || isNew) return response
       this.#token = null
     }
   }
@@ -152,44 +164,44 @@ export class Catalog {
       scope: this.#config['iceberg.catalog.scope'],
     })
     const url = this.#config['iceberg.catalog.oauth2-server-uri'] ?? `${this.#uri}/v1/oauth/tokens`
-    const reply = await this.#send(url, { method: 'POST', headers: this.#headers, body })
-    const token = requireSuccess(reply, 'a token').body['access_token']
-    if (typeof token !== 'string' || !/^[!-~]+$/.test(token)) throw new ConfigError(`${url} has sent no access token`)
+    const headers = { 'content-type': 'application/x-www-form-urlencoded', ...this.#headers }
+    const response = await this.#send({ url, method: 'POST', headers, body: body.toString() })
+    const token = requireSuccess(response, 'a token').tryJson(TokenResponse)?.access_token
+    if (token === undefined) throw new ConfigError(`${response.host} has sent no access token`)
     return token
   }
 
-  async #send(url: string, request: RequestInit): Promise<Reply> {
-    const timeout = AbortSignal.timeout(this.#config['iceberg.control.commit.timeout-ms'])
-    const signal = AbortSignal.any([this.#signal, timeout])
-    const { host } = new URL(url)
-    let status: number
-    let text: string
-    try {
-      const response = await fetch(url, { ...request, signal, redirect: 'manual' })
-      status = response.status
-      text = await responseText(response)
-    } catch (error) {
-      const { message } = ((error as Error).cause ?? error) as Error
-      throw new RetriableError(`the catalog at ${host} cannot be used: ${message}`)
-    }
-    const isJson = text.trimStart().startsWith('{')
-    const reply = { status, isJson, body: isJson ? asFields(parseJson(text)) : {} }
-    if (status === 408 || status === 429 || status >= 500) {
-      throw new RetriableError(`the catalog at ${host} cannot be used: ${reasonOf(reply)}`)
-    }
-    return reply
+  async #send(request: HttpRequest): Promise<HttpResponse> {
+    const http = new HttpClient({ timeoutMs: this.#config['iceberg.control.commit.timeout-ms'], redirect: 'manual' })
+    const response = await http
+      .send({ ...request, signal: this.#signal })
+      .catch(({ code, message }: HttpClientError) => {
+        throw new (code === 'INVALID_REQUEST' ? ConfigError : RetriableError)(`the catalog cannot be used: ${message}`)
+      })
+    if (!isTransientStatus(response.status)) return response
+    throw new RetriableError(`the catalog at ${response.host} cannot be used: ${reasonOf(response)}`)
   }
 }
 
-function requireSuccess(reply: Reply, purpose: string): Reply {
-  if (reply.status < 300) return reply
-  const isLogin = reply.status === 401 || reply.status === 403
-  const fix = isLogin ? 'token, credential or rest.sigv4-enabled' : 'uri and warehouse'
-  const hint = isLogin || reply.status === 404 ? `. Check iceberg.catalog.${fix}` : ''
-  throw new ConfigError(`the catalog refuses ${purpose}: ${reasonOf(reply)}${hint}`)
+function confirmedBody<T>(response: HttpResponse, schema: ResponseSchema<T>): T {
+  try {
+    return response.json(schema)
+  } catch (error) {
+    throw new RetriableError(`the catalog cannot be used: ${(error as Error).message}`)
+  }
 }
 
-function reasonOf({ status, body }: Reply): string {
+function requireSuccess(response: HttpResponse, purpose: string): HttpResponse {
+  if (response.status < 300) return response
+  const isLogin = response.status === 401 || response.status === 403
+  const fix = isLogin ? 'token, credential or rest.sigv4-enabled' : 'uri and warehouse'
+  const hint = isLogin || response.status === 404 ? `. Check iceberg.catalog.${fix}` : ''
+  throw new ConfigError(`the catalog refuses ${purpose}: ${reasonOf(response)}${hint}`)
+}
+
+function reasonOf(response: HttpResponse): string {
+  const { status } = response
+  const body = response.tryJson(AnyFields) ?? {}
   const reason = asFields(body['error'])['message'] ?? body['error_description'] ?? body['message'] ?? body['error']
   return typeof reason === 'string' ? `${reason.slice(0, 500)} (status ${status})` : `status ${status}`
 }

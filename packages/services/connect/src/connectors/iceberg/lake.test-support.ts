@@ -166,7 +166,7 @@ export class Lake {
       'partition-specs': [spec],
     }
     this.tables.set(name as string, table as Stored)
-    return [200]
+    return [200, { metadata: table }]
   }
 }
 
@@ -199,5 +199,5 @@ function commit(table: Stored, { requirements, updates }: Fields): Reply {
       table.snapshots = table.snapshots.filter((one) => !ids.includes(one['snapshot-id']))
     }
   }
-  return [200]
+  return [200, { metadata: table }]
 }

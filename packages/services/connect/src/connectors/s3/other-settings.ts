@@ -50,7 +50,7 @@ export const otherS3Settings: readonly OtherSettings[] = [
     ],
   ),
   refused('Use s3.ssea.name and s3.sse.kms.key.id.', ['s3.sse.customer.key']),
-  refused('The worker connects directly. store.url can name a reverse proxy.', ['s3.proxy.*']),
+  refused("Set NODE_USE_ENV_PROXY=1 and HTTPS_PROXY in the worker's environment.", ['s3.proxy.*']),
   refused(
     'The connector always behaves as if this were false.',
     ['s3.object.tagging', 'report.null.values.to.dlq', 'allow.optional.map.keys', 'hive.integration'],

@@ -33,12 +33,13 @@ async function startStore(): Promise<Store> {
     response.statusCode = store.isBroken ? 503 : 200
     if (request.method === 'PUT' && !store.isBroken) {
       files.set(decodeURIComponent(request.url!.replace('/bucket/topics/', '')), body)
+      return void response.end()
     }
     response.end(
       store.isBroken ? '<Code>SlowDown</Code><Message>Wait.</Message>' : '<ListBucketResult></ListBucketResult>',
     )
   }
-  const server = createServer((request, response) => void answer(request, response))
+  const server = createServer((request, response) => void answer(request, response.setHeader('etag', '"1"')))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())
   const store: Store = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, files, isBroken: false }

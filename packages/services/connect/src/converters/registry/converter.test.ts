@@ -28,7 +28,7 @@ async function startRegistry(...schemas: object[]): Promise<Registry> {
       if (method === 'POST') schemas.push(JSON.parse(Buffer.concat(chunks).toString()) as object)
       const answer = url.startsWith('/schemas')
         ? schemas[Number(url.split('/').at(-1)) - 1]
-        : { id: schemas.length, ...schemas.at(-1) }
+        : { subject: 's', version: 1, schema: '', id: schemas.length, ...schemas.at(-1) }
       response.writeHead(registry.status).end(JSON.stringify(answer ?? {}))
     })
   })
@@ -133,6 +133,7 @@ it('distinguishes a bad record from an unavailable registry, and fails over', as
   const one = converter(AVRO, `${first.url},${second.url}`)
   const write = async (): Promise<unknown> => await one.toBytes('t', { schema: ROW, value: { id: 1 } })
   first.status = 503
+  second.status = 503
   await expect(write()).rejects.toThrow(RetriableError)
   second.status = 409
   await expect(write()).rejects.toThrow(DataError)

@@ -58,8 +58,7 @@ export class RegistryConverter implements Converter {
   readonly #format: Format
   readonly #config: RegistryConfig
   readonly #part: 'key' | 'value'
-  /** The client that last succeeded comes first. */
-  readonly #clients: RegistryClient[]
+  readonly #client: RegistryClient
   /** Keyed by schema and topic. */
   readonly #writers = new WeakMap<Schema, Map<string, Write>>()
   /** Keyed by registry schema, or by Protobuf message. */
@@ -71,7 +70,7 @@ export class RegistryConverter implements Converter {
     this.#format = format
     this.#config = config
     this.#part = part
-    this.#clients = addressesOf(config).map((url) => new RegistryClient(url))
+    this.#client = new RegistryClient(addressesOf(config).join())
   }
 
   toBytes(topic: string, { schema, value }: Data): Buffer | null | Promise<Buffer> {
@@ -82,7 +81,7 @@ export class RegistryConverter implements Converter {
     const write = this.#writers.get(schema)?.get(topic)
     return (
       write?.(value) ??
-      this.#withFailover((client) => this.#createWriter(client, topic, schema)).then((writeValue) => writeValue(value))
+      this.#withRegistry((client) => this.#createWriter(client, topic, schema)).then((writeValue) => writeValue(value))
     )
   }
 
@@ -94,7 +93,7 @@ export class RegistryConverter implements Converter {
         `the ${this.#part} does not begin with the id of a schema. Set ${this.#part}.converter to the format in which it was written`,
       )
     }
-    const known = await this.#withFailover((client) =>
+    const known = await this.#withRegistry((client) =>
       client.schema(named.frame.schema).catch(async (error: unknown) => {
         const subject = `${topic}-${this.#part}`
         // The other strategies need access to all subjects, so a refusal is never the record's fault.
@@ -108,7 +107,7 @@ export class RegistryConverter implements Converter {
     const stored = framed(named, known)
     this.hasSecrets ||= isSensitive(known)
     const hasRules = known.ruleSet !== undefined || this.#config['use.latest.version']
-    const value = hasRules ? await this.#withFailover((client) => this.#applyRules(client, topic, stored)) : stored
+    const value = hasRules ? await this.#withRegistry((client) => this.#applyRules(client, topic, stored)) : stored
     return this.#toData(value)
   }
 
@@ -162,7 +161,7 @@ export class RegistryConverter implements Converter {
       const context = this.#context(topic, subject)
       return Buffer.concat([
         before,
-        await this.#withFailover((one) =>
+        await this.#withRegistry((one) =>
           throttleRules(known, () => one.contracts.write({ known, message, data }, context)),
         ),
       ])
@@ -190,9 +189,9 @@ export class RegistryConverter implements Converter {
   }
 
   /** If a registry is unavailable, the next attempt fails over to the next one. */
-  async #withFailover<T>(request: (client: RegistryClient) => Promise<T>): Promise<T> {
+  async #withRegistry<T>(request: (client: RegistryClient) => Promise<T>): Promise<T> {
     try {
-      return await request(this.#clients[0]!)
+      return await request(this.#client)
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error
       if (error.status === 401 || error.status === 403) {
@@ -202,7 +201,6 @@ export class RegistryConverter implements Converter {
       if (readFailureCause(error) === 'setup') throw new ConfigError(error.message)
       if (error instanceof RuleError) throw new RuleFailedError(error.message)
       if (!error.retriable) throw new DataError(error.message)
-      this.#clients.push(this.#clients.shift()!)
       throw new RetriableError(error.message)
     }
   }

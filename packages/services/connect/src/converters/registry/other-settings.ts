@@ -34,7 +34,10 @@ const SHARED: readonly OtherSettings[] = [
     clientSettings('ssl.*'),
   ),
   refused('Use basic.auth.user.info.', [...clientSettings('bearer.auth.*'), 'request.header.*']),
-  refused('The worker connects directly to the registry.', clientSettings('proxy.host', 'proxy.port')),
+  refused(
+    "Set NODE_USE_ENV_PROXY=1 and HTTPS_PROXY in the worker's environment.",
+    clientSettings('proxy.host', 'proxy.port'),
+  ),
   refused('Use use.schema.id or use.latest.version.', ['use.schema.guid', 'use.latest.with.metadata']),
   refused(
     'The converter executes the rules of the registry. It finds their keys through environment variables such as VAULT_TOKEN.',

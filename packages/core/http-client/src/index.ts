@@ -1,0 +1,6 @@
+export { guardRequests, HttpClient, type HttpRequest } from './client.ts'
+export { HttpClientError } from './error.ts'
+export { libraryFetch } from './library-fetch.ts'
+export { connectRegistry } from './registry.ts'
+export { conforms, type HttpResponse, isTransientStatus, type ResponseSchema } from './response.ts'
+export { basicAuthorization } from './server-url.ts'
