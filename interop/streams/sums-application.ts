@@ -1,6 +1,6 @@
-// The program that `streams-kills.ts` kills. It adds up numbers by key and by window, in two threads.
+// The program that `kills.test.ts` kills. It adds up numbers by key and by window, in two threads.
 //
-//   node streams-sums.ts BOOTSTRAP STATE_DIR classic|streams
+//   node sums-application.ts BOOTSTRAP STATE_DIR classic|streams
 import { isMainThread } from 'node:worker_threads'
 import { Kafka } from '@ottla/client'
 import { KafkaStreams, long, StreamsBuilder, TimeWindows } from '@ottla/streams'

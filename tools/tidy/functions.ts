@@ -1,11 +1,8 @@
-/** Functions of more than 70 lines are an error, unless their file is in the list `accepted`. */
+/** Functions of more than 70 lines are an error. */
 import { parseSync } from 'oxc-parser'
 import { type Finding, lineOf, type SourceFile } from './files.ts'
 
 const LIMIT = 70
-
-/** Files whose functions may be longer, with the reason. */
-const accepted: Readonly<Record<string, string>> = {}
 
 export function functions(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = []
@@ -15,7 +12,7 @@ export function functions(files: readonly SourceFile[]): Finding[] {
     walk(program, (node) => {
       if (!/^(FunctionDeclaration|FunctionExpression|ArrowFunctionExpression)$/.test(node.type)) return
       const lines = lineOf(file.text, node.end) - lineOf(file.text, node.start) + 1
-      if (lines <= LIMIT || accepted[file.path] !== undefined) return
+      if (lines <= LIMIT) return
       const line = lineOf(file.text, node.start)
       findings.push({
         path: file.path,

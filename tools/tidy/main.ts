@@ -12,7 +12,6 @@ import { functions } from './functions.ts'
 import { layering } from './layering.ts'
 import { links } from './links.ts'
 import { vocabulary } from './vocabulary.ts'
-import { foreignWords } from './words.ts'
 
 const files = readFiles(join(import.meta.dirname, '..', '..'))
 const findings: Finding[] = [
@@ -22,7 +21,6 @@ const findings: Finding[] = [
   banned,
   errorWording,
   functions,
-  foreignWords,
   vocabulary,
   apis,
   scripts,

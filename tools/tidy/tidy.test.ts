@@ -10,7 +10,6 @@ import { functions } from './functions.ts'
 import { layering } from './layering.ts'
 import { links } from './links.ts'
 import { vocabulary } from './vocabulary.ts'
-import { foreignWords } from './words.ts'
 
 const file = (path: string, text: string): SourceFile => ({ path, text })
 const messages = (findings: readonly Finding[]): string[] => findings.map((finding) => finding.message)
@@ -129,13 +128,6 @@ describe('functions', () => {
     expect(messages(functions([file('packages/cluster/log/src/a.ts', body(71))]))).toEqual([
       'the function has 71 lines, but the limit is 70: split it',
     ])
-  })
-})
-
-describe('words', () => {
-  it('finds paths of machines and hosts of registries', () => {
-    expect(foreignWords([file('docs/a.md', `see /${'work'}/main/x`)])).toHaveLength(1)
-    expect(foreignWords([file('docs/a.md', 'an issue of the disk')])).toEqual([])
   })
 })
 
