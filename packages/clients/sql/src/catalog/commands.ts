@@ -4,7 +4,6 @@ import { crc32c } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { writerFor } from '../formats/writer.ts'
-import { DIALECT } from '../functions/legacy.ts'
 import {
   type Create,
   type Drop,
@@ -27,10 +26,11 @@ import { refuseUnstableHistories } from '../run/upstream.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
 import { checkKey, declareSink, declareSource } from './declare.ts'
+import { checkDialect, DIALECT } from './dialect.ts'
 import { checkProperties, integerProperty } from './properties.ts'
 import { checkUpgrade, upgradedSources } from './query-changes.ts'
 import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
-import { incompatibleSourceChange, legacyEncoding, withInheritedEncodings } from './source-changes.ts'
+import { incompatibleSourceChange } from './source-changes.ts'
 
 export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | QueryAction }>
 
@@ -59,7 +59,7 @@ export async function commandOf(
   return command
 }
 
-/** A statement that has already run, as in a script without a server, continues in the dialect of its state. */
+/** A statement that has already run, as in a script without a server, continues with its existing state. */
 async function draftForExistingState(
   statement: Change,
   catalog: Catalog,
@@ -69,11 +69,19 @@ async function draftForExistingState(
   const query = command !== null && 'query' in command ? command.query : null
   if (query === null || catalog.queries.has(query.id)) return command
   const { groups } = (environment.runner ?? environment.kafka).admin()
-  for (let dialect = DIALECT; dialect >= 1; dialect--) {
+  const hasState = async (applicationId: string): Promise<boolean> => (await groups.committed(applicationId)).length > 0
+  if (await hasState(query.applicationId)) {
+    await refuseChangedJoinMode(query, environment)
+    return command
+  }
+  // Starting over under a new application id would silently repeat the query's output.
+  for (let dialect = 1; dialect < DIALECT; dialect++) {
     const applicationId = deriveApplicationId({ ...query, dialect })
-    if ((await groups.committed(applicationId)).length === 0) continue
-    await refuseChangedJoinMode({ ...query, applicationId }, environment)
-    return dialect === DIALECT ? command : await draftCommand(statement, catalog, environment, dialect)
+    if (await hasState(applicationId)) {
+      throw new SqlError(
+        `cannot resume this query: its state uses unsupported SQL dialect ${dialect}. To start over, delete the group ${applicationId} and its internal topics`,
+      )
+    }
   }
   // Only new queries are refused, so that an existing script keeps running.
   await refuseUnstableHistories(query, catalog, environment.kafka)
@@ -81,8 +89,8 @@ async function draftForExistingState(
 }
 
 /**
- * The two modes cannot read each other's state, and the application id does not cover the setting. Since dialect 5, the
- * names of the stores reveal it.
+ * The two modes cannot read each other's state, and the application id does not cover the setting. The names
+ * of the stores reveal it.
  */
 async function refuseChangedJoinMode(
   { applicationId, sources, sink, joinsCurrentRows }: PersistentQuery,
@@ -102,16 +110,15 @@ async function refuseChangedJoinMode(
   }
 }
 
-/** Builds the command without side effects. `dialect` applies to a new query. */
+/** Builds the command without side effects. */
 export async function draftCommand(
   statement: Change,
   catalog: Catalog,
   environment: Environment,
-  dialect: number = DIALECT,
 ): Promise<Command | null> {
   if (statement.type === 'drop') return await dropCommand(statement, catalog, environment)
   if (statement.type === 'insert select') {
-    return { type: 'insert', query: await planInsert(statement, catalog, environment, dialect) }
+    return { type: 'insert', query: await planInsert(statement, catalog, environment) }
   }
   if (statement.type !== 'create') {
     const { type, id } = statement
@@ -129,10 +136,14 @@ export async function draftCommand(
     const query = await planUpgrade(owner, statement, select, catalog, environment)
     return { type: 'create', source: query.sink, query, replaces, isUpgrade: true }
   }
-  const { sources, plan } = await planPersistent(text, select, catalog, environment, { dialect })
+  const { sources, plan } = await planPersistent(text, select, catalog, environment)
   const sink = declareSink(statement, text, plan, sources[0]!)
   const id = `${kind === 'stream' ? 'CSAS' : 'CTAS'}_${sink.name.toUpperCase()}_${catalog.version}`
-  const query = await buildQuery({ id, statement: text, ownsSink: true, sources, sink, dialect }, select, environment)
+  const query = await buildQuery(
+    { id, statement: text, ownsSink: true, sources, sink, dialect: DIALECT },
+    select,
+    environment,
+  )
   return createCommand(sink, query, replaces, catalog)
 }
 
@@ -146,10 +157,10 @@ function createCommand(source: Source, query: PersistentQuery | null, replaces: 
   if (!replaces || old === undefined || ids.length === 0 || catalog.ownerOf(name) !== undefined) return command
   const problem = incompatibleSourceChange(old, source)
   if (problem !== null) throw new SqlError(`${name} cannot be replaced while in use by ${ids.join(', ')}: ${problem}`)
-  return { ...command, source: withInheritedEncodings(old, source), isUpgrade: true }
+  return { ...command, isUpgrade: true }
 }
 
-/** The next version of a query keeps its ids, its dialect, and the settings that the statement does not change. */
+/** The next version of a query keeps its ids and the settings that the statement does not change. */
 async function planUpgrade(
   previous: PersistentQuery,
   statement: Create & Statement,
@@ -158,10 +169,9 @@ async function planUpgrade(
   environment: Environment,
 ): Promise<PersistentQuery> {
   const { text } = statement
-  const { dialect = 1 } = previous
-  const { sources, plan } = await planPersistent(text, select, catalog, environment, { dialect, previous })
-  const declared = { ...declareSink(statement, text, plan, sources[0]!), name: previous.sink.name }
-  const sink = withInheritedEncodings(previous.sink, declared)
+  checkDialect(previous)
+  const { sources, plan } = await planPersistent(text, select, catalog, environment, previous)
+  const sink = { ...declareSink(statement, text, plan, sources[0]!), name: previous.sink.name }
   const query = { ...previous, ...settingsOf(environment), statement: text, sources, sink }
   await withQuota(environment.cpu, () => checkUpgrade(previous, query))
   return query
@@ -195,7 +205,7 @@ async function planPersistent(
   select: Select,
   catalog: Catalog,
   environment: Environment,
-  { dialect, previous }: { readonly dialect: number; readonly previous?: PersistentQuery },
+  previous?: PersistentQuery,
 ): Promise<{ readonly sources: Source[]; readonly plan: QueryPlan }> {
   if (select.limit !== null) throw new SqlError('"limit" is not possible in a persistent query')
   if (select.orderBy.length > 0) {
@@ -214,13 +224,9 @@ async function planPersistent(
       }
     }
   }
-  const current = inputs.sources.map((source) =>
-    dialect === 1 ? { ...source, key: legacyEncoding(source.key), value: legacyEncoding(source.value) } : source,
-  )
-  const sources = previous === undefined ? current : upgradedSources(previous, select, current)
+  const sources = previous === undefined ? inputs.sources : upgradedSources(previous, select, inputs.sources)
   const options = {
     sources,
-    dialect,
     read: localRows,
     now: () => 0,
     onProblem: () => {},
@@ -236,12 +242,11 @@ async function planInsert(
   insert: InsertSelect & Statement,
   catalog: Catalog,
   environment: Environment,
-  dialect: number,
 ): Promise<PersistentQuery> {
   const { text, select, properties } = insert
   checkProperties(properties, 'insert')
   const sink = await requireWritable(insert.name, catalog, environment)
-  const { sources, plan } = await planPersistent(text, select, catalog, environment, { dialect })
+  const { sources, plan } = await planPersistent(text, select, catalog, environment)
   if (sink.kind !== 'stream' || plan.kind !== 'stream') {
     throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
   }
@@ -276,7 +281,11 @@ async function planInsert(
     }
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
-  return await buildQuery({ id, statement: text, ownsSink: false, sources, sink, dialect }, select, environment)
+  return await buildQuery(
+    { id, statement: text, ownsSink: false, sources, sink, dialect: DIALECT },
+    select,
+    environment,
+  )
 }
 
 export async function requireWritable(
@@ -316,7 +325,7 @@ async function buildQuery(parts: QueryParts, select: Select, environment: Enviro
   }
 }
 
-/** Covers the dialect, because without a server nothing else records it. The ids of dialect 1 predate this. */
+/** Covers the dialect, because without a server nothing else records it. */
 function deriveApplicationId({ statement, sources, sink, ownsSink, dialect = 1 }: QueryParts): string {
   const declarations = [...sources, ...(ownsSink ? [] : [sink])].map((source) => source.statement)
   const version = dialect === 1 ? [] : [`dialect ${dialect}`]

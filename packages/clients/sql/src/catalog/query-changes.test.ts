@@ -2,12 +2,13 @@ import { Kafka } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it } from 'vitest'
-import { DIALECT } from '../functions/legacy.ts'
-import { parse, parseScript } from '../language/statements.ts'
+import { parseScript } from '../language/statements.ts'
 import { type Environment, withSetting } from '../run/environment.ts'
+import { topologyOf } from '../run/topology.ts'
 import { Script } from '../script.test-support.ts'
 import { Catalog } from './catalog.ts'
 import { type Change, checksum, draftCommand } from './commands.ts'
+import { DIALECT } from './dialect.ts'
 
 const server = await startKafka({ topics: ['s', 'r', 't', 'u', 'raw', 'people'], registry: true })
 const kafka = new Kafka({ brokers: server.brokers })
@@ -107,10 +108,12 @@ it('does not start a second copy of an insert after its source was replaced', as
   await expect(catalogAfter(insert, catalog)).rejects.toThrow('runs already as INSERTQUERY_4')
 })
 
-it('keeps the dialect', async () => {
-  const sources = await catalogAfter(SOURCES)
-  const legacy = sources.with((await draftCommand(parse(FILTER) as Change, sources, environment, 1))!)
-  expect((await catalogAfter(FILTER.replace('0', '1'), legacy)).ownerOf('O')!.dialect).toBe(1)
+it.each([1, DIALECT - 1, DIALECT + 1])('can drop a query of dialect %i, but not run or replace it', async (dialect) => {
+  const query = { ...(await catalogAfter(SOURCES + FILTER)).ownerOf('O')!, dialect }
+  const catalog = (await catalogAfter(SOURCES)).with({ type: 'create', source: query.sink, query, replaces: false })
+  await expect(topologyOf(query, environment)).rejects.toThrow(`uses SQL dialect ${dialect}`)
+  await expect(catalogAfter(FILTER.replace('0', '1'), catalog)).rejects.toThrow(`uses SQL dialect ${dialect}`)
+  expect((await catalogAfter('drop stream o', catalog)).queries.size).toBe(0)
 })
 
 it('keeps the sampled types of an undeclared topic', async () => {
@@ -121,7 +124,7 @@ it('keeps the sampled types of an undeclared topic', async () => {
   expect(after.ownerOf('o')!.sources[0]!.columns[0]).toEqual(before.ownerOf('o')!.sources[0]!.columns[0])
 })
 
-it('without a server, resumes in the dialect of the state, and refuses a replacement', async () => {
+it('without a server, refuses the state of another dialect, and a replacement', async () => {
   const run = async (statement: string) => {
     await using script = new Script(environment)
     await script.run(S + statement)
@@ -129,15 +132,15 @@ it('without a server, resumes in the dialect of the state, and refuses a replace
   }
   const applicationId = `sql-O-${checksum(FILTER + S)}`
   await kafka.admin().groups.commit(applicationId, [{ topic: 's', partition: 0, offset: 0 }])
-  expect(await run(FILTER)).toMatchObject({ applicationId, dialect: 1 })
+  await expect(run(FILTER)).rejects.toThrow(`dialect 1. To start over, delete the group ${applicationId}`)
+  expect(await kafka.admin().groups.committed(applicationId)).toHaveLength(1)
   const fresh = FILTER.replace('o as', 'fresh as')
   expect([(await run(fresh)).dialect, (await run(fresh)).dialect]).toEqual([DIALECT, DIALECT])
-  await expect(run(FILTER.replace('0', '1'))).rejects.toThrow('only a SQL server can replace')
+  await expect(run(fresh.replace('0', '1'))).rejects.toThrow('only a SQL server can replace')
 }, 60_000)
 
-it.each([3, DIALECT])('refuses an aggregate that only resembles a stored one in dialect %i', async (dialect) => {
-  const sources = await catalogAfter(SOURCES)
-  const before = sources.with((await draftCommand(parse(SUMS) as Change, sources, environment, dialect))!)
+it('refuses an aggregate that only resembles a stored one', async () => {
+  const before = await catalogAfter(SUMS, await catalogAfter(SOURCES))
   await expect(catalogAfter(SUMS.replace('as q', 'as q, sum(a / 2.0) as r'), before)).rejects.toThrow('the aggregates')
 })
 

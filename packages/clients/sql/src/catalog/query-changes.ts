@@ -55,15 +55,13 @@ function upgradeError({ id }: PersistentQuery, problem: string): SqlError {
   )
 }
 
-function traitsOf({ statement, sources, dialect = 1, joinsCurrentRows }: PersistentQuery): Trait[] {
+function traitsOf({ statement, sources, joinsCurrentRows }: PersistentQuery): Trait[] {
   const { select } = parse(statement) as InsertSelect
   const { joins, groupBy, partitionBy, having, where, emit, start } = select
-  // Expressions are compared in the current dialect, which tells more of them apart.
   const scope = new Scope(select, sources)
   const aggregates = new Map<string, Expression>()
   const { stores, internalTopics } = planQuery(select, {
     sources,
-    dialect,
     read: localRows,
     now: () => 0,
     onProblem: () => {},

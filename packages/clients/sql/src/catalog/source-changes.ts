@@ -26,19 +26,6 @@ export function incompatibleSourceChange(before: Source, after: Source): string 
   return describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleColumnChange(before, after)
 }
 
-/** `after`, with the Protobuf null handling of a declaration that predates that property. */
-export function withInheritedEncodings(before: Source, after: Source): Source {
-  const inherit = (part: 'key' | 'value'): Encoding =>
-    before[part].nulls === undefined ? legacyEncoding(after[part]) : after[part]
-  return { ...after, key: inherit('key'), value: inherit('value') }
-}
-
-/** The encoding that the same declaration had in dialect 1. */
-export function legacyEncoding(encoding: Encoding): Encoding {
-  const { nulls, ...legacy } = encoding
-  return nulls === 'lost' ? legacy : encoding
-}
-
 function traitsOf(source: Source): Trait[] {
   const { kind, isReadOnly, topic, key, value, window, timestamp } = source
   const { schemaId: _evolves, ...valueEncoding } = value

@@ -26,7 +26,7 @@ export interface Encoding {
   readonly schemaName?: string
   /** The registry id of the schema to write with. Default: the latest version of the subject, or a generated schema. */
   readonly schemaId?: number
-  /** How a generated Protobuf schema represents null. Absent in declarations that predate support for wrappers. */
+  /** How a generated Protobuf schema represents null. */
   readonly nulls?: 'lost' | 'optional' | 'wrapper'
 }
 

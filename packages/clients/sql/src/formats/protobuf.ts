@@ -11,12 +11,11 @@ import { schemaText } from './schema-types.ts'
 import { protobufValue } from './values.ts'
 
 /** Reads a message such as `google.protobuf.StringValue` into a column of a primitive type. */
-export function unwrapperFor({ format, nulls }: Encoding): Unwrap | undefined {
+export function unwrapperFor({ format }: Encoding): Unwrap | undefined {
   if (format !== 'PROTOBUF' && format !== 'PROTOBUF_NOSR') return undefined
   return (value, type) => {
     if (!isObject(value) || isNested(type) || Object.keys(value).join() !== 'value') return value
-    // Older declarations read the message as JSON text, which their queries may have stored in keys.
-    return nulls === undefined && type.kind === 'STRING' ? value : value['value']!
+    return value['value']!
   }
 }
 

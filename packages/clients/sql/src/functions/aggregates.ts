@@ -32,10 +32,10 @@ export interface Aggregate {
 /** Receives the input type and any constant arguments. Throws SqlError. */
 export type AggregateFactory = (type: SqlType, options: readonly Value[], reversible?: Reversibility) => Aggregate
 
-/** The aggregates that must retract exactly, which changes their stored state. */
+/** Present for a table, whose rows are retracted. That requires exact state. */
 export interface Reversibility {
+  /** False for a sampled type, which does not guarantee that all values are doubles. */
   readonly sums: boolean
-  readonly moments: boolean
 }
 
 /** The exact sum of integers and decimals, the floating-point sum with its compensation term, and the count. */
@@ -74,12 +74,11 @@ function mergeMoments([count, mean, squares]: Moments, other: Moments): Moments 
 const sampleDeviation: AggregateFactory = (_type, _options, reversible) => {
   const deviation = (count: number, squares: number): number =>
     count < 2 ? 0 : Math.sqrt(Math.max(0, squares) / (count - 1))
-  if (reversible?.moments) return reversibleMoments((value) => [Number(requireNumber(value)), 0], deviation)
+  if (reversible !== undefined) return reversibleMoments((value) => [Number(requireNumber(value)), 0], deviation)
   return {
     type: DOUBLE,
     initial: (): Moments => [0, 0, 0],
     add: (state, value) => mergeMoments(state as Moments, [1, Number(requireNumber(value)), 0]),
-    remove: (state, value) => mergeMoments(state as Moments, [-1, Number(requireNumber(value)), 0]),
     merge: (state, other) => mergeMoments(state as Moments, other as Moments),
     result: (state) => {
       const [count, , squares] = state as Moments

@@ -13,29 +13,24 @@ const integer = define(['any', 'text?'], BIGINT, (value, order) =>
   simplify(Decimal.fromBytes(applyByteOrder(value, order), 0)),
 )
 
-/** In the legacy dialect, `ascii` truncates other characters instead of replacing them, and hex has fewer notations. */
-export function encodingFunctions({ isLegacy }: { readonly isLegacy: boolean }): Functions {
-  const parse = (text: string, name: string): Buffer => toBytes(isLegacy ? text : normalize(text, name), name)
-  const format = (bytes: Buffer, name: string): string =>
-    encodingOf(name) === 'ascii' && !isLegacy
-      ? bytes.toString('latin1').replaceAll(NON_ASCII, '\uFFFD')
-      : bytes.toString(encodingOf(name))
-  return {
-    to_bytes: withLiteralCheck(1, encodingOf, define(['text', 'text'], BYTES, parse)),
-    from_bytes: withLiteralCheck(
-      1,
-      encodingOf,
-      define(['bytes', 'text'], STRING, (bytes, name) =>
-        encodingOf(name) === 'hex' ? format(bytes, name).toUpperCase() : format(bytes, name),
-      ),
-    ),
-    // As in ksqlDB, an unknown encoding is null here, even if it is a literal.
-    encode: define(['text', 'text', 'text'], STRING, (text, from, to) => format(parse(text, from), to)),
-  }
+const parse = (text: string, encoding: string): Buffer => toBytes(normalize(text, encoding), encoding)
+
+function format(bytes: Buffer, encoding: string): string {
+  if (encodingOf(encoding) === 'ascii') return bytes.toString('latin1').replaceAll(NON_ASCII, '\uFFFD')
+  return bytes.toString(encodingOf(encoding))
 }
 
 export const bytesFunctions: Functions = {
-  ...encodingFunctions({ isLegacy: false }),
+  to_bytes: withLiteralCheck(1, encodingOf, define(['text', 'text'], BYTES, parse)),
+  from_bytes: withLiteralCheck(
+    1,
+    encodingOf,
+    define(['bytes', 'text'], STRING, (bytes, name) =>
+      encodingOf(name) === 'hex' ? format(bytes, name).toUpperCase() : format(bytes, name),
+    ),
+  ),
+  // As in ksqlDB, an unknown encoding is null here, even if it is a literal.
+  encode: define(['text', 'text', 'text'], STRING, (text, from, to) => format(parse(text, from), to)),
   md5: define(['text'], STRING, md5),
   int_from_bytes: integer,
   bigint_from_bytes: integer,

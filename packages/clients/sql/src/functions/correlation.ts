@@ -24,9 +24,9 @@ function merge([count, meanX, meanY, xx, yy, xy]: Comoments, other: Comoments): 
   ]
 }
 
-function update(state: Value, pair: Value, count: 1 | -1): Comoments {
+function add(state: Value, pair: Value): Comoments {
   const [x, y] = pair as readonly [number, number]
-  return merge(state as Comoments, [count, x, y, 0, 0, 0])
+  return merge(state as Comoments, [1, x, y, 0, 0, 0])
 }
 
 function coefficient(count: number, xx: number, yy: number, xy: number): number {
@@ -39,12 +39,11 @@ function coefficient(count: number, xx: number, yy: number, xy: number): number 
 
 /** Pearson's coefficient of `[x, y]` pairs. NaN if it is undefined. */
 export const correlation: AggregateFactory = (_type, _options, reversible) => {
-  if (reversible?.moments) return reversibleMoments((pair) => pair as readonly [number, number], coefficient)
+  if (reversible !== undefined) return reversibleMoments((pair) => pair as readonly [number, number], coefficient)
   return {
     type: DOUBLE,
     initial: () => EMPTY,
-    add: (state, pair) => update(state, pair, 1),
-    remove: (state, pair) => update(state, pair, -1),
+    add,
     merge: (state, other) => merge(state as Comoments, other as Comoments),
     result: (state) => {
       const [count, , , xx, yy, xy] = state as Comoments

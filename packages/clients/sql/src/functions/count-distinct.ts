@@ -7,7 +7,6 @@ import { identityOf } from './json.ts'
 const MAX_INLINE_VALUES = 16
 const MAX_INLINE_LENGTH = 256
 
-/** Earlier versions stored lists of any length. Their next update moves them to a set. */
 type State = Value[] | SetHandle | { readonly merged: readonly State[] }
 
 /** A merge of sessions has no access to the sets. The record that caused it is added next, which completes it. */

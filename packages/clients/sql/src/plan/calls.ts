@@ -4,7 +4,6 @@ import { SqlError } from '../errors.ts'
 import { describeValue } from '../functions/comparisons.ts'
 import type { Kind, SqlFunction } from '../functions/define.ts'
 import { functionNamed } from '../functions/functions.ts'
-import { legacyFunctions } from '../functions/legacy.ts'
 import { isNumber, withSqlErrors } from '../functions/numbers.ts'
 import { Time, timeOf } from '../functions/time.ts'
 import { chargeFor, spend } from '../functions/work.ts'
@@ -27,14 +26,9 @@ const KIND_CHECKS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (
 /** Functions whose cost is independent of their first argument's size. */
 const CONSTANT_COST_FUNCTIONS = ['[]', 'is null', 'array_length']
 
-/** Selects the definition for the dialect and the argument types. Throws SqlError for an invalid literal. */
-export function resolveFunction(
-  call: CallExpression,
-  args: readonly CompiledExpression<never>[],
-  isLegacy: boolean,
-): SqlFunction {
+/** Selects the definition for the argument types. Throws SqlError for an invalid literal. */
+export function resolveFunction(call: CallExpression, args: readonly CompiledExpression<never>[]): SqlFunction {
   const definition = functionNamed(call.name)!
-  if (isLegacy) return legacyFunctions[call.name] ?? definition
   definition.checkLiterals?.(call.args.map((arg) => (arg.type === 'value' ? arg.value : undefined)))
   if (args.some(({ isSampled }) => isSampled)) return definition
   return definition.overload?.(args.map(({ type }) => type)) ?? definition

@@ -22,7 +22,6 @@ export interface Context {
   /** See `PlanOptions`. */
   readonly firstVersionTime?: ((at: number) => number | Promise<number>) | undefined
   readonly onAggregate?: ((call: Expression) => void) | undefined
-  readonly dialect: number
   /** See moved-keys.ts. A transient query uses `SupersededRecords` instead. */
   readonly tracksMovedKeys: boolean
   /** Set if state with the key of the only source can stay in that source's partitions. */
@@ -92,7 +91,7 @@ export function isRowKey(expression: Expression): boolean {
 export function identity(expression: Expression, scope: Scope): string {
   spend(1 + expression.text.length / 512)
   if (expression.type === 'value') {
-    return jsonText(expression.value) + (scope.hasExactIdentities ? ` ${typeText(expression.of)}` : '')
+    return `${jsonText(expression.value)} ${typeText(expression.of)}`
   }
   if (expression.type === 'duration') return `${expression.ms} ms`
   if (expression.type === 'column') {
@@ -105,7 +104,7 @@ export function identity(expression: Expression, scope: Scope): string {
   }
   const { name, isDistinct, to, names = [], args } = expression
   const spelling = (one: Name): string => {
-    if (!scope.hasExactIdentities || name === 'lambda') return one.text.toUpperCase()
+    if (name === 'lambda') return one.text.toUpperCase()
     return scope.isTyped ? declaredName(one) : one.text
   }
   const parts = [isDistinct, to && typeText(to), ...names.map(spelling)]

@@ -22,8 +22,6 @@ export interface Resolver<Input> {
   readonly now: () => number
   /** True if the query is over a declared source. */
   readonly isTyped: boolean
-  /** True for a persistent query of dialect 1. See `legacy.ts`. */
-  readonly isLegacy?: boolean
   /** If set, a function or cast that fails is reported here and yields null, and the enclosing expression continues. */
   readonly onCallError?: (text: string, error: SqlError) => void
 }
@@ -63,9 +61,8 @@ export function compileExpression<Input>(expression: Expression, resolver: Resol
   checkName(expression)
   const compile = (arg: Expression): CompiledExpression<Input> => compileExpression(arg, resolver)
   const given = expression.args.map(compile)
-  const isStrict = resolver.isTyped && !resolver.isLegacy
-  if (isStrict) checkSpecialForm(expression, given)
-  const args = isStrict ? withImplicitCasts(expression, given, compile) : given
+  if (resolver.isTyped) checkSpecialForm(expression, given)
+  const args = resolver.isTyped ? withImplicitCasts(expression, given, compile) : given
   const compiled = { isSampled: args.some((arg) => arg.isSampled), ...compileOperation(expression, args, resolver) }
   return containErrors(expression, compiled, resolver)
 }
@@ -113,7 +110,7 @@ export function condition<Input>(expression: Expression, resolver: Resolver<Inpu
 function compileOperation<Input>(
   call: CallExpression,
   args: readonly CompiledExpression<Input>[],
-  { isTyped, isLegacy = false }: Resolver<Input>,
+  { isTyped }: Resolver<Input>,
 ): CompiledExpression<Input> {
   const { name, names = [] } = call
   const first = args[0]!
@@ -127,11 +124,11 @@ function compileOperation<Input>(
       isSampled: false,
       evaluate: (input) =>
         withSqlErrors(() =>
-          cast(chargeFor(first.evaluate(input)), first.type, call.to!, isTyped && !isLegacy ? shortTextOf : textOf),
+          cast(chargeFor(first.evaluate(input)), first.type, call.to!, isTyped ? shortTextOf : textOf),
         ),
     }
   }
-  if (name !== 'struct') return compileCall(call, args, resolveFunction(call, args, isLegacy))
+  if (name !== 'struct') return compileCall(call, args, resolveFunction(call, args))
   const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
   return {
     type: chargeFor(structOf(fields.map(({ name, type }) => ({ name, type })))),

@@ -133,8 +133,7 @@ export class Grouping {
     const typed: CompiledExpression<Rows> =
       arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compileExpression(arg, this.#context.resolver)
     if (NUMERIC_AGGREGATES.includes(name)) checkKind('number', typed, arg!, name)
-    const { dialect } = this.#context
-    const reversible = { sums: dialect >= 4 && typed.isSampled !== true, moments: dialect >= 5 }
+    const reversible = { sums: typed.isSampled !== true }
     const aggregate = factory(typed.type, options, this.#inputKind === 'table' ? reversible : undefined)
     if (this.#inputKind === 'table' && aggregate.remove === undefined) {
       const advice =

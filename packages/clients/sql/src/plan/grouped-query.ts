@@ -93,7 +93,7 @@ export function planAggregation(
   const groups = groupStream(relation.stream.mapValues(contribution, { name: 'group' }), partitioner)
   const auxiliary = grouping.needsSets ? distinctStore(window) : undefined
   if (window === null) return table(groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, auxiliary }))
-  const graceMs = graceOf(window, emit, context)
+  const graceMs = graceOf(window, emit)
   const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, auxiliary })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
@@ -158,8 +158,8 @@ interface Aggregators {
 }
 
 /** As in ksqlDB, `emit final` has no default grace period, because each result would wait for a day. */
-function graceOf({ hasGrace, graceMs }: WindowClause, emit: Select['emit'], { resolver }: Context): number {
-  return emit === 'final' && !hasGrace && resolver.isLegacy !== true ? 0 : graceMs
+function graceOf({ hasGrace, graceMs }: WindowClause, emit: Select['emit']): number {
+  return emit === 'final' && !hasGrace ? 0 : graceMs
 }
 
 function aggregateWindows(

@@ -1,10 +1,5 @@
 import { expect, it } from 'vitest'
-import { undeclaredSource } from '../catalog/source.ts'
-import { parse } from '../language/statements.ts'
-import type { InsertSelect } from '../language/syntax.ts'
-import { localRows } from '../run/local-topology.ts'
 import { startScript } from '../script.test-support.ts'
-import { planQuery } from './query.ts'
 
 it('does not confuse similar aggregates or group keys', async () => {
   const { kafka, script } = await startScript({ t: 1 })
@@ -18,17 +13,4 @@ it('does not confuse similar aggregates or group keys', async () => {
   expect.soft(await numbers('select a->b x, a->B y from t group by a->b, a->B')).toEqual([1, 20])
   expect.soft(await numbers('select o->P, count(*) from s group by o->p')).toEqual([4, 1])
   await expect(numbers('select n / 2e0 from s group by n / 2')).rejects.toThrow('neither grouped nor aggregated')
-})
-
-it('still reads the state in which an earlier dialect merged two aggregates', () => {
-  const { select } = parse('select count(a->b) x, count(a->B) y, count(*) n from t') as InsertSelect
-  const { stored } = planQuery(select, {
-    sources: [undeclaredSource('t', [])],
-    dialect: 3,
-    read: localRows,
-    now: () => 0,
-    onProblem: () => {},
-    lifetime: 'persistent',
-  })
-  expect(stored!({ values: [], states: [1, 2] }).row).toEqual({ x: 1, y: 1, n: 2 })
 })

@@ -16,16 +16,6 @@ const VERSIONED = { historyRetentionMs: HISTORY_RETENTION_MS, revokesTombstones:
 /** Each lookup visits all of these rows. */
 const MAX_ROWS_PER_JOIN_KEY = 10_000
 
-function storeOptions(
-  name: string,
-  isVersioned: boolean,
-): { store: string } | { store: string; historyRetentionMs: number; revokesTombstones: true } {
-  return {
-    store: `${name}-table`,
-    ...(isVersioned && VERSIONED),
-  }
-}
-
 /** The table that a stream joins. Unless the source `isTable`, the join key serves as its primary key. */
 export function lookupTable(
   rows: KStream<string, Row>,
@@ -34,19 +24,16 @@ export function lookupTable(
   { isTable, isOnKey }: { readonly isTable: boolean; readonly isOnKey: boolean },
   context: Context,
 ): KTable<string, Row> {
-  const { firstVersionTime, dialect, onProblem } = context
+  const { firstVersionTime, onProblem } = context
   const isVersioned = firstVersionTime !== undefined
   // In a transient query, `SupersededRecords` covers neither old versions nor undeclared topics.
-  const tracksMovedKeys = isVersioned || (context.isBatch === true && !isTable) ? dialect >= 5 : context.tracksMovedKeys
+  const tracksMovedKeys = isVersioned || (context.isBatch === true && !isTable) || context.tracksMovedKeys
   if (isOnKey || !isTable) return newestRows(rows, keyOf, name, { ...context, tracksMovedKeys }, isVersioned)
-  if (!tracksMovedKeys) {
-    const changes = changesByJoinKey(rows, keyOf, name)
-    return isVersioned && dialect >= 3 ? indexedRows(changes, name) : currentRows(changes, name, isVersioned)
-  }
+  if (!tracksMovedKeys) return currentRows(changesByJoinKey(rows, keyOf, name), name)
   const byId = rows
     .selectKey((_key, row) => row.id ?? `→${row.partition}`, { name: `${name}-id` })
     .repartition({ name: `${name}-id`, key: string() })
-  if (isVersioned) return indexedRows(versionsByJoinKey(byId, keyOf, name, onProblem), name, { winsTie: winsIndexTie })
+  if (isVersioned) return indexedRows(versionsByJoinKey(byId, keyOf, name, onProblem), name)
   const describe = (row: Row): Update => (row.id === null ? { origin: null, isDeletion: false } : updateOf(row))
   return currentRows(changesByJoinKey(withoutSuperseded(byId, describe, name, onProblem), keyOf, name), name)
 }
@@ -63,7 +50,7 @@ export function newestRows(
   { tracksMovedKeys, onProblem }: Context,
   isVersioned = false,
 ): KTable<string, Row> {
-  const options = { name: `${name}-table`, ...storeOptions(name, isVersioned) }
+  const options = { name: `${name}-table`, store: `${name}-table` }
   const orTombstone = (row: Row): Row => (row.value === null ? null : row) as Row
   if (!tracksMovedKeys) {
     return rows
@@ -76,7 +63,7 @@ export function newestRows(
     : withoutSuperseded(byKey, updateOf, name, onProblem)
   return updates
     .mapValues(orTombstone, { name: `${name}-row` })
-    .toTable({ ...options, ...(isVersioned && { winsTie }) })
+    .toTable({ ...options, ...(isVersioned && { ...VERSIONED, winsTie }) })
 }
 
 /** The changes of a table by join key. A row matches until a record with its primary key replaces or deletes it. */
@@ -107,11 +94,7 @@ function changesByJoinKey(rows: KStream<string, Row>, keyOf: KeyOf, name: string
 const winsIndexTie = (row: Row, stored: Row): boolean => row.partition >= stored.partition
 
 /** For a temporal join on a column other than the primary key. */
-function indexedRows(
-  changes: KStream<string, Change>,
-  name: string,
-  options: { winsTie?: typeof winsTie } = {},
-): KTable<string, Row> {
+function indexedRows(changes: KStream<string, Change>, name: string): KTable<string, Row> {
   // JSON contains no line break.
   const separator = '\n'
   const index = {
@@ -135,11 +118,11 @@ function indexedRows(
   return changes
     .map(toEntry, { name: `${name}-entry` })
     .repartition({ name: `${name}-key`, partitioner })
-    .toTable({ name: `${name}-table`, store: `${name}-table`, ...VERSIONED, index, ...options })
+    .toTable({ name: `${name}-table`, store: `${name}-table`, ...VERSIONED, index, winsTie: winsIndexTie })
 }
 
-/** For a join with the current rows on a column other than the primary key. Versioned only before dialect 3. */
-function currentRows(changes: KStream<string, Change>, name: string, isVersioned = false): KTable<string, Row> {
+/** For a join with the current rows on a column other than the primary key. */
+function currentRows(changes: KStream<string, Change>, name: string): KTable<string, Row> {
   const applyChange = (_key: string, change: Change, all: readonly Change[]): Change[] => {
     // A keyless row is never removed, so older rows can be discarded.
     const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
@@ -147,6 +130,6 @@ function currentRows(changes: KStream<string, Change>, name: string, isVersioned
   }
   return changes
     .groupByKey({ name: `${name}-key` })
-    .aggregate((): Change[] => [], applyChange, storeOptions(name, isVersioned))
+    .aggregate((): Change[] => [], applyChange, { store: `${name}-table` })
     .mapValues((all) => (all.at(-1)?.[1] ?? null) as Row, { name: `${name}-newest` })
 }

@@ -66,10 +66,10 @@ export function compileLambdaCall<Input>(
     const { type, run } = lambda(last, [state, ...item])
     return compileOverItems(
       // Without items, the result is the initial state, so the type must cover that too.
-      resolver.isLegacy ? type : (commonType([state, type]) ?? type),
+      commonType([state, type]) ?? type,
       (input, items) =>
         items.reduce((accumulator: Value, one) => run(input, [accumulator, ...one]), first.evaluate(input)),
-      resolver.isLegacy ? undefined : first.evaluate,
+      first.evaluate,
     )
   }
   const lambdas = args.slice(1).map((one) => lambda(one, item))

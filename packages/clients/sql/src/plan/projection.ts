@@ -59,7 +59,7 @@ export function projection<Input>(
   { resolver, keys, expand }: ProjectionOptions<Input>,
 ): Projection<Input> {
   const nameOf = columnNamer(context)
-  const hasSyntheticKey = !resolver.isLegacy && keys.some(({ identities }) => identities.includes(ROW_KEY))
+  const hasSyntheticKey = keys.some(({ identities }) => identities.includes(ROW_KEY))
   const parts = items.map((item): Expansion<Input> => {
     if (isStar(item)) return item.struct === null ? expand(item) : fieldsOf(item.struct, resolver)
     const { expression } = item
@@ -124,8 +124,8 @@ function setColumn(row: Record<string, Value>, name: string, value: Value): void
 
 /** Names the select items in order. As in ksqlDB, a generated name avoids the columns of the sources. */
 function columnNamer(context: Context): (item: SelectItem) => string {
-  const { isTyped, isLegacy } = context.resolver
-  const taken = new Set(isLegacy ? [] : context.scope.sources.flatMap(({ columns }) => columns.map(({ name }) => name)))
+  const { isTyped } = context.resolver
+  const taken = new Set(context.scope.sources.flatMap(({ columns }) => columns.map(({ name }) => name)))
   const nextSuffix = new Map<string | null, number>()
   const generate = (field: string | null): string => {
     for (let suffix = nextSuffix.get(field) ?? 0; ; suffix++) {

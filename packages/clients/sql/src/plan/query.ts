@@ -3,7 +3,6 @@ import { type KStream, keyValueStore, type Processor, StreamsBuilder, StreamsErr
 import { type Source, valueColumns } from '../catalog/source.ts'
 import { type ProblemListener, SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
-import { DIALECT } from '../functions/legacy.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import { WorkLimitError, withStepLimit } from '../functions/work.ts'
 import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
@@ -51,8 +50,6 @@ export interface PlanOptions {
   /** Reads the source at index `at`. */
   readonly read: (builder: StreamsBuilder, at: number) => KStream<string, Row>
   readonly now: () => number
-  /** The dialect of a stored query. Default: the current one. */
-  readonly dialect?: number
   /** Receives non-fatal errors. */
   readonly onProblem: ProblemListener
   /** Receives the cost of each evaluation. Throwing anything but SqlError aborts the query. */
@@ -79,29 +76,25 @@ export function planQuery(parsed: Select, options: PlanOptions): QueryPlan {
   }
 }
 
-function rowResolver(scope: Scope, { dialect, now, onProblem }: PlanOptions): Resolver<Rows> {
-  const isLegacy = dialect === 1
+function rowResolver(scope: Scope, { now, onProblem }: PlanOptions): Resolver<Rows> {
   return {
     column: (column) => scope.column(column),
     now,
     isTyped: scope.isTyped,
-    isLegacy,
-    ...(scope.isTyped && !isLegacy && { onCallError: (text, error) => reportFailure(onProblem, text, error) }),
+    ...(scope.isTyped && { onCallError: (text, error) => reportFailure(onProblem, text, error) }),
   }
 }
 
 function contextFor(select: Select, options: PlanOptions): Context {
-  const { sources, read, onProblem, onSteps, lifetime, firstVersionTime, dialect = DIALECT } = options
-  const scope = new Scope(select, sources, dialect)
+  const { sources, read, onProblem, onSteps, lifetime, firstVersionTime } = options
+  const scope = new Scope(select, sources)
   const builder = new StreamsBuilder({ value: typedJson })
   if (lifetime !== 'persistent') builder.assumeSingleTask()
   const resolver = rowResolver(scope, options)
   const isBatch = lifetime === 'ends' && select.emit === null
   return {
-    dialect,
-    tracksMovedKeys: lifetime === 'persistent' && dialect >= 5,
-    sourcePartitioner:
-      lifetime === 'persistent' && dialect >= 3 && sources.length === 1 ? sourcePartitioner(sources[0]!) : undefined,
+    tracksMovedKeys: lifetime === 'persistent',
+    sourcePartitioner: lifetime === 'persistent' && sources.length === 1 ? sourcePartitioner(sources[0]!) : undefined,
     builder,
     scope,
     resolver,
@@ -288,7 +281,7 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
       const typed = compileExpression(expression, context.resolver)
       const name = implicitName(expression, context) ?? `KSQL_COL_${at}`
       // A tombstone has no value columns to compute a key from.
-      const readsValue = !context.resolver.isLegacy && usesValue(expression)
+      const readsValue = usesValue(expression)
       const evaluate = (rows: Rows): Value =>
         readsValue && rows[0]?.value === null ? null : coerce(typed.evaluate(rows), typed.type, 'the key')
       return {

@@ -1,6 +1,5 @@
 import { isTyped, keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
-import { DIALECT } from '../functions/legacy.ts'
 import { Time } from '../functions/time.ts'
 import { type ColumnExpression, declaredName, type Expression, type Select, type Value } from '../language/syntax.ts'
 import { ANY, BIGINT, findByName, INTEGER, type SqlType, TIMESTAMP } from '../types/type.ts'
@@ -43,12 +42,9 @@ export class Scope {
   readonly sources: readonly AliasedSource[]
   /** True if the query is over a declared source. Then its names are upper case, and its types are checked. */
   readonly isTyped: boolean
-  /** False in dialects that equate expressions such as `n / 2` and `n / 2.0`. Their state layout depends on it. */
-  readonly hasExactIdentities: boolean
 
   /** `sources` lists the `from` source, followed by the joined sources. */
-  constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[], dialect: number = DIALECT) {
-    this.hasExactIdentities = dialect >= 4
+  constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[]) {
     this.isTyped = isTyped(sources[0]!)
     this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, at) => ({
       ...sources[at]!,
@@ -95,7 +91,7 @@ export class Scope {
   identity(column: ColumnExpression): string {
     const { at, name, inner } = this.#resolve(column)
     // A quoted name can contain a dot.
-    return columnIdentity(at, [name, ...inner].join(this.hasExactIdentities ? '\0' : '.'))
+    return columnIdentity(at, [name, ...inner].join('\0'))
   }
 
   /** The result name of a column. As in ksqlDB, an ambiguous name is prefixed with its source alias. */

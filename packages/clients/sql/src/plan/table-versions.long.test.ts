@@ -38,7 +38,6 @@ async function join(updates: readonly Row[], isOnKey: boolean) {
   const problems: string[] = []
   const matches: string[] = []
   const context: Partial<Context> = {
-    dialect: 5,
     firstVersionTime: async () => 0,
     onProblem: (problem) => void problems.push(problem),
   }

@@ -24,7 +24,7 @@ interface History {
   readonly deletedAt: number | null
   /** The secondary key of the last row, even if that is deleted. */
   readonly joinKey: string | null
-  /** Absent if all updates are tombstones, and in state written by earlier releases. */
+  /** Absent if all updates are tombstones. */
   readonly lastRowTime?: number
   readonly firstTombstoneTime?: number
   /** Set once a Kafka timestamp or an event time has decreased, or a tombstone has tied with a row. */
@@ -39,8 +39,7 @@ const HISTORY_SERDES = { key: string(), value: typedJson as Serde<History[]> }
 
 const partitionOf = ({ first }: History): number => first[1]
 
-/** State written by earlier releases has only `deletedAt`. */
-const hasTombstone = ({ firstTombstoneTime, deletedAt }: History): boolean => (firstTombstoneTime ?? deletedAt) !== null
+const hasTombstone = ({ firstTombstoneTime }: History): boolean => firstTombstoneTime !== undefined
 
 /** Whether all of `earlier` comes before all of `later`, both by Kafka timestamp and by event time. */
 function precedes(earlier: History, later: History): boolean {

@@ -1,7 +1,7 @@
 import type { Kafka } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { expect, it } from 'vitest'
-import { recordsOf, Script, startScript } from '../script.test-support.ts'
+import { Script, startScript } from '../script.test-support.ts'
 
 const DECLARATIONS = `
   create table items (id string primary key, code string, price int) with (kafka_topic = 'items', value_format = 'json');
@@ -37,20 +37,6 @@ it.each(['id', 'code'])('keeps the winner of a tie across restores in a join on 
   }
   await order()
   expect(await billedPrices(kafka, column)).toEqual([2])
-})
-
-it('keeps a deletion that an earlier release has stored', async () => {
-  const { kafka, setPrice, order } = await setUp()
-  await setPrice(null, 2, 2000)
-  await billedPrices(kafka, 'id')
-  const { name } = (await kafka.admin().topics.list()).find((topic) => topic.name.endsWith('-histories-changelog'))!
-  const { key, value, partition } = (await recordsOf(kafka, name)).at(-1)!
-  const legacy = value!.toString().replace(',"firstTombstoneTime":2000', '')
-  expect(legacy).not.toBe(value!.toString())
-  await kafka.producer().send(name, { key, value: legacy, partition })
-  await setPrice(1, 0, 1000)
-  await order()
-  expect(await billedPrices(kafka, 'id')).toEqual([null])
 })
 
 it.each([

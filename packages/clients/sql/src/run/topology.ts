@@ -6,6 +6,7 @@ import { headerName } from '@ottla/schema'
 import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { refuseControlTopic } from '../catalog/commands.ts'
+import { checkDialect } from '../catalog/dialect.ts'
 import { isTyped, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
@@ -43,6 +44,7 @@ const keyBytes: Serde<string> = {
  * when the query was created.
  */
 export async function topologyOf(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
+  checkDialect(query)
   const { statement, sources, sink, unmask } = query
   await refuseControlTopic(sink.topic, environment)
   const { select } = (await withQuota(environment.cpu, () => parse(statement))) as InsertSelect
@@ -82,7 +84,6 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     withSourceLocation(statement, () =>
       planQuery(select, {
         sources,
-        dialect: query.dialect ?? 1,
         read,
         now,
         onProblem,

@@ -1,7 +1,9 @@
 /** The persistent queries that feed the sources of another query. */
+
 import { type Kafka, KafkaError } from '@ottla/client'
 import type { KStream, StreamsBuilder, Upstream, UpstreamApplication } from '@ottla/streams'
 import { Catalog, type PersistentQuery } from '../catalog/catalog.ts'
+import { checkDialect } from '../catalog/dialect.ts'
 import type { Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { parse } from '../language/statements.ts'
@@ -175,11 +177,12 @@ function applicationOf(query: PersistentQuery): UpstreamApplication {
 }
 
 function planOf(query: PersistentQuery): QueryPlan {
+  checkDialect(query)
   if (!plans.has(query)) plans.set(query, buildPlan(query))
   return plans.get(query)!
 }
 
-function buildPlan({ sources, statement, dialect = 1 }: PersistentQuery): QueryPlan {
+function buildPlan({ sources, statement }: PersistentQuery): QueryPlan {
   const streams = new Map<string, KStream<string, Row>>()
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
     const { topic } = sources[at]!
@@ -189,7 +192,6 @@ function buildPlan({ sources, statement, dialect = 1 }: PersistentQuery): QueryP
   const { select } = parse(statement) as InsertSelect
   return planQuery(select, {
     sources,
-    dialect,
     read,
     now: () => 0,
     onProblem: () => {},

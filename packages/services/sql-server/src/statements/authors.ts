@@ -24,7 +24,6 @@ export async function authorOf(caller: Caller): Promise<string> {
   return await author
 }
 
-export function isAuthorOf(entry: Entry | undefined, { author, caller }: Call): boolean {
-  // Older commands name the token itself.
-  return entry?.author === author || entry?.author === caller.id
+export function isAuthorOf(entry: Entry | undefined, { author }: Call): boolean {
+  return entry?.author === author
 }

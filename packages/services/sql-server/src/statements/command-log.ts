@@ -21,11 +21,11 @@ export interface Entry {
   readonly author: string
   /** The principal whose CPU quota the query uses. */
   readonly principal?: string
-  /** The ACLs on which the query depends. Missing if the cluster had no authorizer, and in older commands. */
+  /** The ACLs on which the query depends. Missing if the cluster had no authorizer. */
   readonly grants?: readonly Grant[] | undefined
-  /** False if the registry limits the author to particular subjects, null if it was down. Missing in older commands. */
+  /** False if the registry limits the author to particular subjects, null if it was down. */
   readonly readsAllSubjects?: boolean | null
-  /** The permissions behind `readsAllSubjects`. Missing if the registry has its own rules, and in older commands. */
+  /** The permissions behind `readsAllSubjects`. Missing if the registry has its own rules. */
   readonly schemaGrants?: readonly Grant[] | undefined
   /** The other topics with the declaration's name, which the author was allowed to read and write. */
   readonly shadows?: readonly string[]
