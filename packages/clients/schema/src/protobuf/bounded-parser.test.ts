@@ -1,5 +1,4 @@
-import protobuf from 'protobufjs'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { protobufFormat } from './protobuf.ts'
 
 const repeat = (count: number, part: (n: number) => string): string =>
@@ -7,23 +6,23 @@ const repeat = (count: number, part: (n: number) => string): string =>
 const fields = (count: number): string => repeat(count, (n) => `int32 f${n} = ${20_000 + n};`)
 const parse = (text: string) => protobufFormat.parse(`syntax = "proto3"; ${text}`, [])
 
-it('does not index a message again for each field, and still rejects a duplicate number', () => {
-  using keys = vi.spyOn(Object, 'keys')
-  parse(`message M { ${fields(500)} }`)
-  expect(keys.mock.calls.filter(([object]) => 'f0' in object).length).toBeLessThan(20)
+it('accepts wide messages, and rejects a duplicate number', () => {
+  parse(`message M { ${fields(800)} }`)
+  parse(`message M { ${repeat(1900, (n) => `int32 f${n} = ${n + 1};`)} }`)
   expect(() => parse(`message M { ${fields(3)} oneof o { int32 x = 20001; } }`)).toThrow('duplicate id')
 })
 
 it.each([
+  ['fields', `message M { ${fields(9000)} }`],
+  ['fields in oneofs', `message M { ${repeat(4500, (n) => `oneof o${n} { int32 f${n} = ${n + 1}; }`)} }`],
+  ['unresolved extensions', `extend X { ${fields(100)} } ${repeat(3000, (n) => `message M${n} {}`)}`],
   ['reserved numbers', `message M { reserved ${'1,'.repeat(20_000)} 1; ${fields(500)} }`],
   ['entries of an option', `message M { int32 f = 1 [(o) = { ${'x: "}" '.repeat(8000)} }]; }`],
   ['options', `message M { int32 f = 1 [${repeat(6000, (n) => `(o${n}).x = 1,`)} (o).x = 1]; }`],
   ['unqualified nested names', repeat(1000, (n) => `message M${n} { message N${n} {} N${(n + 1) % 1000} f = 1; }`)],
   ['characters in a name', `package ${'a'.repeat(1000)};`],
-])('refuses too many %s, and leaves the library unchanged', (_what, text) => {
-  const add = Reflect.get(protobuf.Type.prototype, 'add')
+])('refuses too many %s', (_what, text) => {
   expect(() => parse(text)).toThrow(expect.objectContaining({ code: 'TOO_COMPLEX' }))
-  expect(Reflect.get(protobuf.Type.prototype, 'add')).toBe(add)
 })
 
 it('accepts a large ordinary file', () => {
@@ -38,4 +37,16 @@ it('accepts a thousand messages that use hundreds of imported types', () => {
   const messages = repeat(1000, (n) => `message M${n} { acme.common.T${n % 300} a = 1; common.T${n % 300} b = 2; }`)
   const text = `syntax = "proto3"; package acme.shop; import "common.proto"; ${messages}`
   expect(protobufFormat.parse(text, [{ name: 'common.proto', schema }]).text).toBe(text)
+})
+
+it('prefers a type in scope to a nested type of the same name', () => {
+  const { normalized } = parse('message T {} message M { message Inner { message T {} } T t = 1; }')
+  expect(normalized).not.toContain('Inner.T')
+})
+
+it('keeps the declarations and options of an imported file in the same package apart', () => {
+  const head = 'syntax = "proto3"; package p;'
+  const schema = `${head} option go_package = "other"; message Other {}`
+  const { normalized } = protobufFormat.parse(`${head} import "o"; message M { Other o = 1; }`, [{ name: 'o', schema }])
+  expect(normalized).not.toMatch(/go_package|message Other/)
 })

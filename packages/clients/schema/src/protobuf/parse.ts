@@ -1,7 +1,7 @@
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 import { type NamedSchema, SchemaError } from '../format.ts'
-import { chargeTokens } from './bounded-parser.ts'
+import { BoundedParser } from './bounded-parser.ts'
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage } from './descriptor.ts'
 import { invalidProto } from './parse-error.ts'
 import { enumOf, messageOf, optionsOf, serviceOf } from './reflect.ts'
@@ -19,21 +19,29 @@ export interface ParsedProto {
 
 /** Throws SchemaError. */
 export function parseProto(text: string, references: readonly NamedSchema[]): ParsedProto {
-  const root = new protobuf.Root()
+  const parser = new BoundedParser()
+  const { root } = parser
   try {
-    for (const source of [text, ...references.map(({ schema }) => schema)]) chargeTokens(source)
-    for (const { schema } of references) {
-      addWellKnown(root, protobuf.parse(schema, root, { keepCase: true }).imports, references)
-    }
-    const own = protobuf.parse(text, new protobuf.Root(), { keepCase: true })
-    const parsed = protobuf.parse(text, root, { keepCase: true })
-    addWellKnown(root, parsed.imports, references)
-    root.resolveAll()
-    const edition = editionOf(text)
+    const { package: packageName = '', imports = [] } = parser.parse(text)
+    // Captured now, because imported files may add to the same package.
+    const scope = packageName === '' ? root : root.define(packageName)
+    const declared = [...scope.nestedArray]
+    const options = optionsOf(scope.options)
+    addWellKnown(root, imports, references)
+    for (const { schema } of references) addWellKnown(root, parser.parse(schema).imports, references)
+    parser.resolve()
     const find = (name: string): protobuf.ReflectionObject | null => root.lookup(name)
     const withPresence = new WeakSet<ProtoField>()
     return {
-      file: fileOf(own, parsed.imports ?? [], edition, find),
+      file: {
+        package: packageName,
+        syntax: editionOf(text),
+        dependency: imports,
+        messageType: declared.filter((object) => object instanceof protobuf.Type).map(messageOf),
+        enumType: declared.filter((object) => object instanceof protobuf.Enum).map(enumOf),
+        service: declared.filter((object) => object instanceof protobuf.Service).map(serviceOf),
+        options,
+      },
       message: memoize((name) => {
         const found = find(name)
         if (!(found instanceof protobuf.Type)) return null
@@ -65,26 +73,6 @@ function memoize<T>(make: (name: string) => T): (name: string) => T {
 
 function editionOf(text: string): string {
   return /^[^\S\n\r\u2028\u2029]*syntax\s*=\s*["']proto3["']/m.test(text) ? 'proto3' : 'proto2'
-}
-
-function fileOf(
-  own: protobuf.IParserResult,
-  imports: readonly string[],
-  edition: string,
-  find: (name: string) => protobuf.ReflectionObject | null,
-): ProtoFile {
-  const name = own.package ?? ''
-  const scope = name === '' ? own.root : (own.root.lookup(name) as protobuf.Namespace)
-  const found = scope.nestedArray.map((one) => find(`.${name === '' ? '' : `${name}.`}${one.name}`))
-  return {
-    package: name,
-    syntax: edition,
-    dependency: imports,
-    messageType: found.filter((one) => one instanceof protobuf.Type).map(messageOf),
-    enumType: found.filter((one) => one instanceof protobuf.Enum).map(enumOf),
-    service: found.filter((one) => one instanceof protobuf.Service).map(serviceOf),
-    options: optionsOf(scope.options),
-  }
 }
 
 /** Every client has these types, so nobody registers them. */

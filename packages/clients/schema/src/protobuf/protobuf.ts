@@ -1,7 +1,6 @@
 import type { NamedSchema, Problem, Schema, SchemaFormat } from '../format.ts'
 import { checkSize } from '../size.ts'
 import { withBudget } from '../work.ts'
-import { withBoundedParser } from './bounded-parser.ts'
 import { protoProblems } from './compatibility.ts'
 import { fromSerialized, type ParsedProto, parseProto, toSerialized } from './parse.ts'
 import { writeProto } from './write.ts'
@@ -39,6 +38,9 @@ export function isProtobuf(schema: Schema): schema is ProtobufSchema {
 }
 
 const MAX_STATEMENTS = 10_000
+const MAX_PARSE_WORK = 20_000_000
+/** Schemas that another registry has accepted should stay readable. */
+const MAX_STORED_PARSE_WORK = 10 * MAX_PARSE_WORK
 
 function countStatements(text: string): number {
   return text.length - text.replaceAll(/[;{]/g, '').length
@@ -52,7 +54,7 @@ export const protobufFormat: SchemaFormat = {
     if (file !== null) checkSize(text, references, MAX_STATEMENTS, countStatements)
     return new ProtobufSchema(
       text,
-      withBoundedParser(isStored, () => parseProto(text, references)),
+      withBudget('parsing', () => parseProto(text, references), isStored ? MAX_STORED_PARSE_WORK : MAX_PARSE_WORK),
     )
   },
 }
