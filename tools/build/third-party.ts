@@ -96,10 +96,13 @@ export function noticesOf(libraries: readonly BundledLibrary[], download?: (libr
   return notices.join('\n---\n\n')
 }
 
+const LICENSE_IN_README: ReadonlySet<string> = new Set(['murmurhash'])
+
 function licenseText({ name, license }: Library, folder: string): string {
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8').trim()
   const files = readdirSync(folder).sort()
   const texts = files.filter((file) => /^(licen[cs]e|copying)([.-][\w.]+)?$/i.test(file)).map(read)
+  if (LICENSE_IN_README.has(name)) texts.push(/^#+ License.*/ms.exec(read('README.md'))![0])
   const fileWithNotice = FILES_WITH_NOTICE[name]
   if (texts.length === 0) {
     if (license !== 'Apache-2.0' && fileWithNotice === undefined) {

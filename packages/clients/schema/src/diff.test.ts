@@ -11,10 +11,13 @@ it('marks only the lines that have changed', () => {
   expect(short('a a', 'a a a')).toBe('a a +a')
 })
 
-it('gives up the comparison of very long texts, and keeps all lines', () => {
+it('finds changes that are far apart', () => {
   const middle = 'm '.repeat(3000)
-  const replaced = `-b ${'-m '.repeat(3000)}-c +x ${'+m '.repeat(3000)}+y`
-  expect(short(`a b ${middle}c d`, `a x ${middle}y d`)).toBe(`a ${replaced} d`)
+  expect(short(`a b ${middle}c d`, `a x ${middle}y d`)).toBe(`a -b +x ${middle}-c +y d`)
+})
+
+it('gives up after too many changes, and keeps all lines', () => {
+  expect(short(`${'a '.repeat(3000)}z`, 'b z')).toBe(`${'-a '.repeat(3000)}-z +b +z`)
 })
 
 it('preserves the precision of a default', () => {

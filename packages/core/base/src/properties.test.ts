@@ -19,6 +19,10 @@ describe('parseProperties', () => {
     expect(parsed('# one\n  ! two\n\n \t\na=1\r\na=2\r')).toEqual({ a: '2' })
   })
 
+  it('skips the byte order mark that Windows editors write', () => {
+    expect(parsed('\uFEFFa=1')).toEqual({ a: '1' })
+  })
+
   it('joins lines that end in an odd number of backslashes', () => {
     expect(parsed('a=1,\\\n   2,\\\n# 3\nb=x\\\\\nc=4\\')).toEqual({ a: '1,2,# 3', b: 'x\\', c: '4' })
   })
@@ -28,7 +32,7 @@ describe('parseProperties', () => {
       'a=b c': 'd\teäq',
       listeners: 'PLAINTEXT://:9092',
     })
-    expect(() => parsed('secret=hunter2\\u12')).toThrow('in the value of secret')
-    expect(() => parsed('secret=hunter2\\u12')).not.toThrow('hunter2')
+    expect(() => parsed('# \\u\na=\\\\u\nsecret=hunter2\\u12')).toThrow('on line 3')
+    expect(() => parsed('secret=hunter2\\u12')).not.toThrow(/hunter2|u12/)
   })
 })

@@ -1,3 +1,5 @@
+import { Properties } from 'properties-file/parser'
+
 class PropertiesError extends Error {
   override readonly name = 'PropertiesError'
 }
@@ -8,54 +10,17 @@ class PropertiesError extends Error {
  * The last value of a repeated key wins. Throws a PropertiesError for a malformed escape.
  */
 export function parseProperties(text: string): Map<string, string> {
-  const properties = new Map<string, string>()
-  // Windows editors write a byte order mark, which Java would take for part of the first key.
-  for (const line of logicalLines(text.replace(/^\uFEFF/, ''))) {
-    const { key, value } = splitLine(line)
-    properties.set(decodeEscapes(key, line), decodeEscapes(value, line))
+  try {
+    return new Map(new Properties(text).getProperties().map(({ key, value }) => [key, value]))
+  } catch {
+    // The library's message quotes the text, which may be a password, and gives no location.
+    const line = text.split(/\r\n?|\n/).findIndex(hasMalformedEscape) + 1
+    throw new PropertiesError(
+      `malformed \\uXXXX escape${line > 0 ? ` on line ${line}` : ''}. Write a backslash as \\\\`,
+    )
   }
-  return properties
 }
 
-/** The lines without comments and blank lines. Continued lines are joined. */
-function logicalLines(text: string): string[] {
-  const lines: string[] = []
-  let joined: string | null = null
-  for (const raw of text.split(/\r\n|\n|\r/)) {
-    const line = raw.replace(/^[ \t\f]+/, '')
-    // A backslash does not continue a comment. But a continued line may begin with `#` or `!`.
-    if (joined === null && (line === '' || line.startsWith('#') || line.startsWith('!'))) continue
-    const slashes = /\\*$/.exec(line)![0].length
-    const isContinued = slashes % 2 === 1
-    joined = (joined ?? '') + (isContinued ? line.slice(0, -1) : line)
-    if (isContinued) continue
-    if (joined !== '') lines.push(joined)
-    joined = null
-  }
-  if (joined !== null && joined !== '') lines.push(joined)
-  return lines
-}
-
-/** The key ends at the first `=`, `:` or blank without a backslash before it. */
-function splitLine(line: string): { key: string; value: string } {
-  let end = 0
-  while (end < line.length && !/[=: \t\f]/.test(line[end]!)) end += line[end] === '\\' ? 2 : 1
-  const rest = line.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, '')
-  return { key: line.slice(0, end), value: rest }
-}
-
-const ESCAPES: ReadonlyMap<string, string> = new Map([
-  ['t', '\t'],
-  ['n', '\n'],
-  ['r', '\r'],
-  ['f', '\f'],
-])
-
-function decodeEscapes(text: string, line: string): string {
-  return text.replace(/\\(u[0-9a-fA-F]{4}|[\s\S])/g, (_match, escape: string) => {
-    if (escape.length === 5) return String.fromCharCode(Number.parseInt(escape.slice(1), 16))
-    // Do not show the line: it may hold a password.
-    if (escape === 'u') throw new PropertiesError(`Malformed \\uxxxx encoding in the value of ${splitLine(line).key}`)
-    return ESCAPES.get(escape) ?? escape
-  })
+function hasMalformedEscape(line: string): boolean {
+  return !/^\s*[#!]/.test(line) && /\\u(?![\da-fA-F]{4})/.test(line.replaceAll('\\\\', '_'))
 }

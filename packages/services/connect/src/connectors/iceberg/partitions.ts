@@ -1,4 +1,5 @@
 /** Iceberg's partition transforms. */
+import murmurHash3 from 'murmurhash3js-revisited'
 import { type Fields, MS_PER_DAY } from '../../data/values.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { type Column, leavesOf, type PartitionField, type StructType, type TableSchema } from './metadata.ts'
@@ -92,7 +93,7 @@ export function transformOf(transform: string, type: string): Transform {
   }
   if (width !== undefined && name === 'bucket' && !/^(boolean|float|double)$/.test(type)) {
     const bytes = type === 'int' || type === 'date' ? int64 : primitiveOf(type).bytes
-    return { type: 'int', apply: (value) => (murmur3(bytes(value)) & 0x7fffffff) % Number(width) }
+    return { type: 'int', apply: (value) => (murmurHash3.x86.hash32(bytes(value)) & 0x7fffffff) % Number(width) }
   }
   if (width !== undefined && name === 'truncate' && /^(int|long|decimal.*|string|binary)$/.test(type)) {
     return { type, apply: (value) => truncate(value, Number(width), type) }
@@ -110,20 +111,4 @@ function truncate(value: Value, width: number, type: string): Value {
   const lowest = digits === undefined ? -(2n ** (type === 'int' ? 31n : 63n)) : 1n - 10n ** BigInt(digits)
   if (result < lowest) throw new DataError(`the partition value underflows the type ${type}`)
   return type === 'int' ? Number(result) : result
-}
-
-/** MurmurHash3 for x86, with 32 bits and the seed 0. */
-function murmur3(bytes: Buffer): number {
-  const rotated = (value: number, by: number): number => (value << by) | (value >>> (32 - by))
-  const mixed = (block: number): number => Math.imul(rotated(Math.imul(block, 0xcc9e2d51), 15), 0x1b873593)
-  const rest = bytes.length % 4
-  let hash = 0
-  for (let at = 0; at < bytes.length - rest; at += 4) {
-    hash = (Math.imul(rotated(hash ^ mixed(bytes.readInt32LE(at)), 13), 5) + 0xe6546b64) | 0
-  }
-  if (rest > 0) hash ^= mixed(bytes.readUIntLE(bytes.length - rest, rest))
-  hash ^= bytes.length
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
-  return hash ^ (hash >>> 16)
 }
