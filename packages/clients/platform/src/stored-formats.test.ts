@@ -3,7 +3,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import { readBackups, readCatalog } from './index.ts'
 
-it('reads the catalog entries and backup notes of earlier versions', async () => {
+it('reads the stored form of catalog entries and backup notes', async () => {
   await using cluster = await startKafka({ topics: ['orders', 'other', '_ottla_catalog', '_ottla_backups'] })
   await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
   const [orders] = await kafka.admin().topics.describe('orders')

@@ -16,6 +16,7 @@ const run = (number: number, attempt: string, previous: string | null): Run => (
   groups: [],
   acls: [],
   warnings: [],
+  problems: [],
 })
 const SECOND = 'runs/0000000002.json'
 
@@ -41,6 +42,7 @@ const second = String(serializeObject(run(2, 'b', 'a')))
 it.each([
   ['a changed byte', second.replace('"b"', '"c"'), 'checksum'],
   ['no header', '{}\n', 'checksum'],
+  ['an earlier format', second.replace(/\d+/, '2'), 'unsupported format version 2'],
   ['a later format', second.replace('"ottlaBackup":', '"ottlaBackup":9'), 'newer version'],
   ['a later format with another header', '{"ottlaBackup":99,"sha256":"00"}\n', 'newer version'],
   ['another number', String(serializeObject(run(3, 'b', 'a'))), 'run 3'],

@@ -12,6 +12,8 @@ const NEWLINE = 0x0a
 const runKey = (number: number): string => `runs/${zeroPad(number)}.json`
 const checkpointKey = (number: number): string => `checkpoints/${zeroPad(number)}.json`
 
+class OutdatedFormatError extends BackupError {}
+
 /** Serializes an object: a line with the format version and checksum, a line with `value`, then `rest`. */
 export function serializeObject(value: object, rest: readonly Buffer[] = []): Buffer {
   const body = Buffer.concat([Buffer.from(`${JSON.stringify(value)}\n`), ...rest])
@@ -85,6 +87,11 @@ export class Archive {
     if (version > FORMAT_VERSION) {
       throw new BackupError(`${this.url}/${key} uses format version ${version}. Use a newer version of Ottla`)
     }
+    if (version < FORMAT_VERSION) {
+      throw new OutdatedFormatError(
+        `${this.url}/${key} uses unsupported format version ${version}. Restore it with the build that wrote it, and use another prefix for new backups`,
+      )
+    }
     const header = /^\{"ottlaBackup":\d+,"crc32c":(\d+)\}\n$/.exec(firstLine)
     if (header === null || Number(header[1]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
     const end = body.indexOf(NEWLINE)
@@ -105,11 +112,11 @@ export class Archive {
     const bytes = await this.#get(key)
     await this.#throttle(bytes.length)
     if (bytes.length !== size || crc32c(bytes) !== checksum) throw this.damaged(key, 'its checksum is wrong')
-    return [...batchesOf(this.batches(key, bytes))].filter((batch) => batchNextOffset(batch, 0) > from)
+    return [...batchesOf(this.#batches(key, bytes))].filter((batch) => batchNextOffset(batch, 0) > from)
   }
 
   /** Throws unless `bytes` consists of complete batches. */
-  batches(key: string, bytes: Buffer): Buffer {
+  #batches(key: string, bytes: Buffer): Buffer {
     for (let at = 0, size = 0; at < bytes.length; at += size) {
       size = nextBatch(bytes, at)
       if (size <= 0 || batchMagic(bytes, at) !== 2) throw this.damaged(key, `it has no batch at position ${at}`)
@@ -132,6 +139,17 @@ export class Archive {
   /** The number of the oldest run that has not been pruned. */
   async firstNumber(): Promise<number> {
     return (await this.numbers('checkpoints')).at(-1) ?? 1
+  }
+
+  /** The number for a new run. Rejects if the oldest run has an unsupported format, as a restore reads them all. */
+  async nextNumber(): Promise<number> {
+    const last = await this.lastNumber()
+    if (last === 0) return 1
+    await this.run(await this.firstNumber()).catch((error: unknown) => {
+      // A concurrent prune may have deleted the run, and damage is for `verify` to report.
+      if (error instanceof OutdatedFormatError) throw error
+    })
+    return last + 1
   }
 
   /** Reads the retained runs. The first includes the chunks that it inherits. Rejects if there are none. */

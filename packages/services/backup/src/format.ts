@@ -15,7 +15,7 @@ export class BackupError extends Error {
   override readonly name = 'BackupError'
 }
 
-/** Format 2 introduced the keyring, and 3 checkpoints, settings and incomplete runs. Older objects remain readable. */
+/** Objects of any other version are refused. */
 export const FORMAT_VERSION = 3
 
 export interface OpenTransaction {
@@ -108,11 +108,11 @@ export interface Run {
   /** The groups whose offsets are not in the copy of `__consumer_offsets`. */
   readonly groups: readonly SavedGroup[]
   readonly acls: readonly Record<keyof Acl, string>[]
-  /** Absent with `--no-settings`, and before format 3. */
+  /** Absent with `--no-settings`. */
   readonly settings?: ClusterSettings | undefined
   readonly warnings: readonly string[]
-  /** What the run could not copy, apart from unavailable partitions. Absent before format 3. */
-  readonly problems?: readonly string[] | undefined
+  /** What the run could not copy, apart from unavailable partitions. */
+  readonly problems: readonly string[]
 }
 
 /** A record of a key topic. `key` and `value` are its bytes, decoded as Latin-1. */
@@ -149,12 +149,6 @@ export interface Keyring extends KeyringHeader {
   /** Increases with every run and every erasure. */
   readonly generation: number
   readonly keys: readonly SavedKey[]
-}
-
-/** The header of `keys/N` in format 1. It is followed by `size` bytes of batches for each partition. */
-export interface KeysFormat1 {
-  readonly clusterId: string
-  readonly topics: readonly (TopicSettings & { readonly partitions: readonly { end: number; size: number }[] })[]
 }
 
 export const zeroPad = (number: number, digits = 10): string => String(number).padStart(digits, '0')

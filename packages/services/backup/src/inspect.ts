@@ -29,7 +29,7 @@ export function summarizeRun(run: Run): RunSummary {
   const { number, atMs, clusterId, warnings } = run
   const sizes = chunksOf(run).map(({ size }) => size)
   const topics = run.topics.filter(({ name }) => name !== GROUP_TOPIC).length
-  const problems = [...(run.problems ?? []), ...describeUnavailable(run.topics)]
+  const problems = [...run.problems, ...describeUnavailable(run.topics)]
   return { run: number, atMs, clusterId, topics, objects: sizes.length, bytes: sum(sizes), warnings, problems }
 }
 

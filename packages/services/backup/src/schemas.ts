@@ -1,6 +1,6 @@
 /** Checks the JSON of a backup. A field that this version does not know is an error. */
 import * as v from 'valibot'
-import type { KeyringHeader, KeysFormat1, Run, SavedKey } from './format.ts'
+import type { KeyringHeader, Run, SavedKey } from './format.ts'
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
 const topicName = v.pipe(v.string(), v.regex(/^[\w.-]{1,249}$/))
@@ -75,24 +75,17 @@ export const runSchema: v.GenericSchema<unknown, Run> = v.strictObject({
   acls: v.array(acl),
   settings: v.optional(settings),
   warnings: v.array(v.string()),
-  problems: v.optional(v.array(v.string())),
+  problems: v.array(v.string()),
 })
 
 export const headSchema: v.GenericSchema<unknown, { run: number }> = v.strictObject({ run: count })
 
-const keysFormat1 = v.strictObject({
-  clusterId: v.string(),
-  topics: v.array(v.strictObject({ ...topicFields, partitions: v.array(v.strictObject({ end: count, size: count })) })),
-})
-
-const keyringHeader = v.strictObject({
+export const keysSchema: v.GenericSchema<unknown, KeyringHeader> = v.strictObject({
   clusterId: v.string(),
   topics: v.array(v.strictObject(topicFields)),
   hiddenTopics: v.array(topicName),
   erased: v.array(v.string()),
 })
-
-export const keysSchema: v.GenericSchema<unknown, KeyringHeader | KeysFormat1> = v.union([keyringHeader, keysFormat1])
 
 /** A restore allocates every partition up to the highest one. */
 const MAX_KEY_PARTITION = 1_000_000

@@ -27,7 +27,7 @@ const DAY_MS = 86_400_000
 /** The minimum lifetime of a DEK, because clock skew can make a new key appear expired. */
 const MIN_DEK_TTL_MS = 3_600_000
 const PERSON_KEY_BYTES = 32
-/** By its length, the registry tells a wrapped seed from the plain keys that earlier builds have wrapped. */
+/** By its length, the registry tells a wrapped seed from a wrapped plain key, which it refuses. */
 const PERSON_SEED_BYTES = 33
 
 type StoredKek = RegistryResponses['kek']
@@ -257,8 +257,12 @@ function unwrapPersonKey({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: 
   const wrapped = Buffer.from(encryptedKeyMaterial, 'base64')
   const seed = decrypt(wrappingKeyOf(dek), wrapped)
   if (seed !== null) return { id, key: deriveKey(seed, id, 'ottla person key') }
-  const unboundKey = decrypt(dek.key, wrapped)
-  if (unboundKey?.length === PERSON_KEY_BYTES) return { id, key: unboundKey }
+  if (decrypt(dek.key, wrapped)?.length === PERSON_KEY_BYTES) {
+    throw new SchemaError(
+      'NO_KEY',
+      `person key ${keyId} has an unsupported format. Read its records with the build that wrote them, and rewrite them to a new topic`,
+    )
+  }
   // Any producer can register material, and the registry cannot check it. Refusing it would block the person's writes.
   // This key is as secret as the DEK, and is erased with the material.
   return {

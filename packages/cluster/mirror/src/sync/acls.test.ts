@@ -74,9 +74,8 @@ it('revokes only what it has copied, also after a restart', async () => {
   expect(await run(new AclSync(sync.report), [acl('b')])).toEqual([acl('a'), acl('b')])
 })
 
-it('replaces a wildcard that an earlier version has copied', async () => {
-  const { run } = target(['orders'], [acl('*')])
-  expect(await run(new AclSync([JSON.stringify(acl('*'))]), [acl('*')])).toEqual([acl('orders')])
+it('refuses a report in an unsupported format', () => {
+  expect(() => new AclSync([JSON.stringify(acl('*'))])).toThrow('unsupported format')
 })
 
 it('grants nothing if the denials fail, and remembers that they may exist', async () => {
@@ -177,6 +176,6 @@ it.each(['operation', 'permission'])('never deletes with a filter that lacks the
   const deletion = vi.spyOn(acls, 'delete')
   expect.soft(await run(new AclSync([]), [unknown])).toEqual([])
   expect.soft(pass.leftBehind.acls).toEqual([expect.stringContaining('unknown')])
-  await run(new AclSync([JSON.stringify(unknown)]), [])
+  await run(new AclSync([JSON.stringify({ ...unknown, name: [unknown.name] })]), [])
   expect(deletion).not.toHaveBeenCalled()
 })

@@ -31,16 +31,15 @@ it('continues the previous run only if the log still matches it', async () => {
   const { begin, warn, previous } = await setUp()
   expect(previous.chunks).toMatchObject([{ from: 0, to: 2, hasHoles: false }])
   const otherChecksum = Buffer.from(previous.lastBatch!, 'base64').fill(7, 17, 21).toString('base64')
-  for (const [saved, sourceEnd, mustRecopy, base] of [
-    [previous, 4, false, 'continued'],
-    [previous, 2, false, 'continued'],
-    [previous, 4, true, 'recopied'],
-    [{ ...previous, lastBatch: null }, 4, false, 'continued'],
-    [{ ...previous, end: 5 }, 4, false, 'new'],
-    [{ ...previous, lastBatch: otherChecksum }, 4, false, 'new'],
+  for (const [saved, sourceEnd, base] of [
+    [previous, 4, 'continued'],
+    [previous, 2, 'continued'],
+    [{ ...previous, lastBatch: null }, 4, 'continued'],
+    [{ ...previous, end: 5 }, 4, 'new'],
+    [{ ...previous, lastBatch: otherChecksum }, 4, 'new'],
   ] as const) {
     const copy = begin()
-    await copy.continueAfter(saved, sourceEnd, mustRecopy)
+    await copy.continueAfter(saved, sourceEnd)
     expect(copy.saved(0, 0)).toMatchObject({ base, start: 0, end: base === 'continued' ? 2 : 0 })
   }
   expect(warn).toHaveBeenCalledTimes(2)
@@ -53,7 +52,7 @@ it.each([
   const { begin, warn, deleteBelow, previous } = await setUp()
   await deleteBelow(3)
   const copy = begin(start)
-  await copy.continueAfter(previous, 4, false)
+  await copy.continueAfter(previous, 4)
   expect(copy.start).toBe(start)
   await copy.copyTo(4, () => {})
   expect(copy.saved(start, 4)).toMatchObject({ base: 'continued', start: 3, chunks: [{ from: 3, to: 4 }] })

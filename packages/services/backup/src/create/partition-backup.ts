@@ -54,14 +54,12 @@ export class PartitionBackup {
     this.#mayHaveHoles = mayHaveHoles
   }
 
-  /** Resumes after the previous run, unless the log has diverged from that run's copy or `mustRecopy` is set. */
-  async continueAfter(before: SavedPartition, sourceEnd: number, mustRecopy: boolean): Promise<void> {
+  /** Resumes after the previous run, unless the log has diverged from that run's copy. */
+  async continueAfter(before: SavedPartition, sourceEnd: number): Promise<void> {
     if (sourceEnd < before.end || !(await this.#matchesLastBatch(before, sourceEnd))) {
       this.#attempt.warn(
         `partition ${partitionName(this.topicPartition)} has lost records since the previous run, and is copied anew`,
       )
-    } else if (mustRecopy) {
-      this.#base = 'recopied'
     } else {
       const { start } = this
       this.#base = 'continued'

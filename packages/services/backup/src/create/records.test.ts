@@ -89,13 +89,11 @@ it('takes the cut again if retention deletes records before they are copied', as
   expect(expire).toHaveBeenCalledTimes(2)
 })
 
-it('copies an uncleaned compacted topic again only after a run of an older format', async () => {
+it('continues the copy of an uncleaned compacted topic', async () => {
   const kafka = await startSource(['plain', 'table'])
   await kafka.admin().configs.change({ type: 'topic', name: 'table' }, { set: { 'cleanup.policy': 'compact' } })
   const previous = (await backUp(kafka)) as Run
   await kafka.producer().send('table', { key: 'k', value: 'a' })
-  const basesAfter = async (run: Run) =>
-    (await backUp(kafka, undefined, run)).topics.map(({ partitions }) => partitions[0]!.base)
-  expect(await basesAfter(previous)).toEqual(['continued', 'recopied'])
-  expect(await basesAfter({ ...previous, problems: [] })).toEqual(['continued', 'continued'])
+  const { topics } = await backUp(kafka, undefined, previous)
+  expect(topics.map(({ partitions }) => partitions[0]!.base)).toEqual(['continued', 'continued'])
 })

@@ -140,9 +140,7 @@ export class RecordsBackup {
         const name = partitionName(at)
         const copy = new PartitionBackup(this.#attempt, at, starts.get(name)!, isCompacted(topic))
         const previous = this.#previousPartition(topic, at)
-        // Before format 3, a run could miss an expired tombstone.
-        const mustRecopy = isCompacted(topic) && this.#previous?.problems === undefined
-        if (previous !== undefined) await copy.continueAfter(previous, ends.get(name)!, mustRecopy)
+        if (previous !== undefined) await copy.continueAfter(previous, ends.get(name)!)
         this.#copies.set(topic.id + name, copy)
       }),
     )

@@ -1,10 +1,8 @@
 /** Stores the keyring as `keys/GENERATION`. Writers use compare-and-swap, so runs and erasures need no lock. */
 import { type Archive, hasCode, serializeObject } from '../archive.ts'
-import { BackupError, type Keyring, type KeysFormat1, type Run, type SavedKey, zeroPad } from '../format.ts'
+import { BackupError, type Keyring, type Run, type SavedKey, zeroPad } from '../format.ts'
 import { keysSchema, savedKeySchema } from '../schemas.ts'
-import { batchesOf } from '../work.ts'
-import { emptyKeyring, liveRecords, settingsOf } from './keyring.ts'
-import { keyedRecordsOf } from './topics.ts'
+import { emptyKeyring } from './keyring.ts'
 
 const MAX_ATTEMPTS = 10
 const pathOf = (generation: number): string => `keys/${zeroPad(generation)}`
@@ -72,7 +70,6 @@ async function findKeyring(archive: Archive, minGeneration: number): Promise<Key
 async function readGeneration(archive: Archive, generation: number): Promise<Keyring> {
   const path = pathOf(generation)
   const { value: header, rest } = await archive.read(path, keysSchema)
-  if (!('erased' in header)) return fromFormat1(archive, generation, header, rest)
   const keys: SavedKey[] = []
   for (let position = 0; position < rest.length; ) {
     const end = rest.indexOf('\n', position)
@@ -81,31 +78,6 @@ async function readGeneration(archive: Archive, generation: number): Promise<Key
     position = end + 1
   }
   return { ...header, generation, keys }
-}
-
-/** Format 1 kept no history, so its keys apply to all runs so far. */
-function fromFormat1(archive: Archive, generation: number, header: KeysFormat1, rest: Buffer): Keyring {
-  const path = pathOf(generation)
-  let position = 0
-  const topics = header.topics.map((topic) => ({
-    ...topic,
-    partitions: topic.partitions.map(({ end, size }) => {
-      const batches = archive.batches(path, rest.subarray(position, position + size))
-      position += size
-      return { start: 0, end, records: [...batchesOf(batches)].flatMap(keyedRecordsOf) }
-    }),
-  }))
-  if (position !== rest.length) throw archive.damaged(path, 'its size is wrong')
-  return {
-    ...emptyKeyring(header.clusterId),
-    generation,
-    topics: topics.map(settingsOf),
-    keys: liveRecords(topics).map((record) => ({
-      ...record,
-      state: 'current',
-      spans: [{ first: 1, last: generation }],
-    })),
-  }
 }
 
 function contentionError(archive: Archive): BackupError {

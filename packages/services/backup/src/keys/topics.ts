@@ -4,7 +4,6 @@ import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
 import type { BatchRecord } from '@ottla/protocol'
 import { listOffsets, readCommitted, sourceTopics } from '../source.ts'
-import { recordsOf } from '../transactions.ts'
 import { partitionName } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
@@ -44,10 +43,6 @@ async function readPartition(kafka: Kafka, at: TopicPartition, start: number, en
     }
   }
   return { start, end, records: [...latest.values()] }
-}
-
-export function keyedRecordsOf(batch: Buffer): KeyPartition['records'] {
-  return toKeyRecords(recordsOf(batch))
 }
 
 function toKeyRecords(records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[]): KeyPartition['records'] {

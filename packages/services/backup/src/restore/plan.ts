@@ -57,7 +57,7 @@ export async function planRestore(
   const isInScope = (name: string): boolean => name === GROUP_TOPIC || name === (options.topic ?? name)
   if (options.topic === undefined) {
     for (const text of last.warnings) report.warn(`run ${last.number}: ${text}`)
-    for (const text of state.problems ?? []) report.problems.add(`run ${state.number}: ${text}`)
+    for (const text of state.problems) report.problems.add(`run ${state.number}: ${text}`)
   }
   for (const text of describeUnavailable(last.topics.filter(({ name }) => isInScope(name)))) {
     report.problems.add(`run ${last.number}: ${text}`)

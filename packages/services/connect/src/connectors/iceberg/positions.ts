@@ -15,7 +15,7 @@ export interface Position {
   readonly first?: { readonly offset: number; readonly fingerprint?: string | undefined } | undefined
 }
 
-/** Keyed by `logKey`. Earlier versions used `partitionKey`; the next log that commits takes over such an entry. */
+/** Keyed by `logKey`. */
 export type Positions = Map<string, Position>
 
 const integer = v.pipe(v.number(), v.safeInteger())
@@ -40,10 +40,6 @@ export function logKey(record: SinkRecord): string {
 
 export function partitionKeyOfLog(key: string): string {
   return key.split('@', 1)[0]!
-}
-
-export function positionIn(positions: Positions, key: string): Position | undefined {
-  return positions.get(key) ?? positions.get(partitionKeyOfLog(key))
 }
 
 export function positionsProperty(connector: string, branch: string): string {
@@ -72,9 +68,7 @@ export function furthest(a: Position | undefined, b: Position): Position {
 export function mergePositions(committed: Positions, buffered: Positions): Positions {
   const merged = new Map(committed)
   for (const [key, next] of buffered) {
-    const previous = positionIn(merged, key)
-    merged.delete(partitionKeyOfLog(key))
-    merged.set(key, furthest(previous, next))
+    merged.set(key, furthest(merged.get(key), next))
   }
   return merged
 }

@@ -26,7 +26,6 @@ import {
   mergePositions,
   type Positions,
   partitionKeyOfLog,
-  positionIn,
   positionsOf,
   positionsProperty,
 } from './positions.ts'
@@ -207,7 +206,7 @@ export class TableWriter {
   #isNew(source: string, record: SinkRecord): boolean {
     if (record.offset < this.#sharedOffsets.get(source)!) return false
     const waiting = this.#bufferedPositions.get(source)
-    const stored = positionIn(this.#committedPositions, source)
+    const stored = this.#committedPositions.get(source)
     const position = waiting === undefined ? stored : furthest(stored, waiting)
     if (position === undefined || !covers(position, record)) return true
     if (record.timestamp <= position.timestamp) return false
@@ -311,13 +310,13 @@ export class TableWriter {
     const positions = positionsOf(table, this.#positionsProperty)
     this.#checkNoCommitLost(positions)
     this.#committedPositions = positions
-    this.#retainRows((row) => !covers(positionIn(this.#committedPositions, row.source), row))
+    this.#retainRows((row) => !covers(this.#committedPositions.get(row.source), row))
   }
 
   /** Positions never move back, unless the catalog has accepted two conflicting commits, or was itself restored. */
   #checkNoCommitLost(current: Positions): void {
     for (const source of this.#bufferedPositions.keys()) {
-      const position = positionIn(current, source) ?? { offset: 0 }
+      const position = current.get(source) ?? { offset: 0 }
       if (!covers(this.#committedPositions.get(source), position)) continue
       throw new ConfigError(
         `${this.#name} has lost committed rows of ${source} from offset ${position.offset} on. Reset the connector's offsets to write them again. If the catalog does not reject conflicting commits, set tasks.max=1`,

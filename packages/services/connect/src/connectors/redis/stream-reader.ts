@@ -98,7 +98,7 @@ export class StreamReader {
     if (ids.length > 0) await this.#redis.run(['XACK', this.#options.stream, this.#options.group, ...ids])
   }
 
-  /** Offsets of earlier versions, and of Redis's own connector, have no fingerprint. */
+  /** Offsets of Redis's own connector have no fingerprint. */
   async #findStoredId(): Promise<string | null> {
     const { offset: id, ottla_fingerprint: fingerprint } = this.#storedOffset ?? {}
     if (typeof id !== 'string') return null
