@@ -329,7 +329,7 @@ export interface CheckpointEntry {
 }
 
 /** The `ottla` command has 16 threads for files. Half of them stay free for reads and group commits. */
-export const DEFAULT_CONCURRENT_FLUSHES = 8
+export const MAX_CONCURRENT_FLUSHES = 8
 
 /** The duration of every flush of records, whether of a segment or of the write-ahead log. */
 export const FLUSH_TIME_METRIC = { group: 'kafka.log', type: 'LogFlushStats', name: 'LogFlushRateAndTimeMs' } as const

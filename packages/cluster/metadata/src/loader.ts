@@ -71,11 +71,6 @@ export class MetadataLoader {
     return this.#transaction !== null
   }
 
-  /** The offset of the last loaded record, including records of an open transaction. -1 before the first. */
-  get lastLoadedOffset(): number {
-    return this.#lastBatch?.lastOffset ?? this.#image.provenance.lastContainedOffset
-  }
-
   /**
    * Adds a publisher. It gets each image from now on. If there is an image already, it gets that first, as a change
    * from the empty image.

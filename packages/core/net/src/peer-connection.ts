@@ -32,8 +32,6 @@ export interface PeerConnectionOptions {
   readonly clientId: string | null
   /** The default timeout for `request` in ms. 30 s if omitted. */
   readonly requestTimeoutMs?: number
-  /** A longer response closes the connection. */
-  readonly maxResponseBytes?: number
   /** A buffer pool that is shared with other connections of the process. */
   readonly pool?: BufferPool
   readonly readBuffer?: ReadBuffer
@@ -235,7 +233,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   // --- Called by the frame reader ---
 
   admitLength(length: number): boolean {
-    if (length >= 4 && length <= (this.#options.maxResponseBytes ?? DEFAULT_MAX_RESPONSE_BYTES)) return true
+    if (length >= 4 && length <= MAX_RESPONSE_BYTES) return true
     const isPlausible = length >= 4 && length <= MAX_PLAUSIBLE_RESPONSE_BYTES
     this.#fail(
       this.#apiVersionRanges !== null && isPlausible
@@ -455,6 +453,6 @@ const HTTP_MAGIC = 0x48545450
 const MAX_RETAINED_BYTES = 64 * 1024
 const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 export const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
-const DEFAULT_MAX_RESPONSE_BYTES = 128 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 128 * 1024 * 1024
 /** No broker sends more, so a larger length is corrupt. */
 const MAX_PLAUSIBLE_RESPONSE_BYTES = 1024 * 1024 * 1024

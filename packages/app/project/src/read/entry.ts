@@ -38,10 +38,6 @@ export class Entry {
     return new Entry({ path, document, lines, env }, 'the file', document.contents, 0)
   }
 
-  get isScalar(): boolean {
-    return isScalar(this.#node)
-  }
-
   /** The value, or its list items, if they refer to the environment. */
   get valuesFromEnvironment(): string[] {
     const hasReference = (item: Entry): boolean => isScalar(item.#node) && String(item.#node.value).includes('${env:')

@@ -80,10 +80,6 @@ export class Batch {
     return this.#position
   }
 
-  get heldBytes(): number {
-    return this.#buffer.length
-  }
-
   /** Adds a record. Returns false if the batch would become larger than `limit`. The first record always fits. */
   append(record: EncodedRecord, limit: number, pendingSend: PendingSend, index: number): boolean {
     if (this.#sealed !== null || this.failures > 0) return false

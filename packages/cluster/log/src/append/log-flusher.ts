@@ -1,7 +1,7 @@
 import { type Histogram, Semaphore } from '@ottla/base'
 import { type LogCore, UNSET } from '../log-core.ts'
 import type { Segment } from '../segment/segment.ts'
-import { DEFAULT_CONCURRENT_FLUSHES, FLUSH_TIME_METRIC } from '../types.ts'
+import { FLUSH_TIME_METRIC, MAX_CONCURRENT_FLUSHES } from '../types.ts'
 
 /** The longest that a written record waits for its flush with durability `interval`. */
 const FLUSH_INTERVAL_MS = 1000
@@ -27,7 +27,7 @@ export class LogFlusher {
   constructor(log: LogCore, wakeWriter: () => void) {
     this.#log = log
     this.#wakeWriter = wakeWriter
-    this.#permits = log.options.shared?.flushPermits ?? new Semaphore(DEFAULT_CONCURRENT_FLUSHES)
+    this.#permits = log.options.shared?.flushPermits ?? new Semaphore(MAX_CONCURRENT_FLUSHES)
     this.#flushTimes = log.world.metrics.histogram(FLUSH_TIME_METRIC)
   }
 

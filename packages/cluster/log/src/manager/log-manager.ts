@@ -22,7 +22,7 @@ import { QuarantinedLog } from '../recovery/quarantined-log.ts'
 import { type SalvagePlan, salvageLog } from '../recovery/salvage.ts'
 import { DELETE_DIR_SUFFIX, STRAY_DIR_SUFFIX } from '../segment/format.ts'
 import type { LogConfig, LogWorld, OpenLogOptions, PossibleLoss, SharedLimits } from '../types.ts'
-import { DEFAULT_CONCURRENT_FLUSHES } from '../types.ts'
+import { MAX_CONCURRENT_FLUSHES } from '../types.ts'
 import { DEFAULT_WAL_LIMITS, type WalLimits } from '../wal/limits.ts'
 import { WriteAheadLog } from '../wal/write-ahead-log.ts'
 import { CurrentLogs, type PartitionName } from './current-logs.ts'
@@ -50,7 +50,6 @@ export interface LogManagerOptions {
   /** True if loading this log can be deferred to `openLater`. Only consulted after a clean shutdown. Default: false. */
   readonly mayOpenLater?: (partition: PartitionName) => boolean
   readonly world: LogWorld
-  readonly concurrentFlushes?: number
   /** The memory for the newest records, which is also the budget for unwritten ones. */
   readonly tailBytes?: number
   /** Overrides limits of the write-ahead logs, so that tests reach them with little data. */
@@ -681,12 +680,12 @@ export class LogManager {
   }
 
   #createDirLimits(): SharedLimits {
-    const { concurrentFlushes = DEFAULT_CONCURRENT_FLUSHES, dirs, world } = this.#options
+    const { dirs, world } = this.#options
     const share = Math.max(1 / dirs.length, MIN_DIR_SHARE)
     return {
       ...this.limits,
       // No minimum share here: the flushes of all directories together must leave threads for reads.
-      flushPermits: new Semaphore(Math.ceil(concurrentFlushes / dirs.length)),
+      flushPermits: new Semaphore(Math.ceil(MAX_CONCURRENT_FLUSHES / dirs.length)),
       unwrittenBudget: new UnwrittenBudget(share * this.limits.tailBudget.limitBytes, world.clock),
       wholeBatchPermits: createWholeBatchPermits(),
     }

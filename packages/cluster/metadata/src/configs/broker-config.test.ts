@@ -36,15 +36,6 @@ describe('BrokerConfig', () => {
     })
   })
 
-  it('prefers milliseconds over minutes, and minutes over hours', () => {
-    expect(config().logRetentionMs).toBe(604_800_000)
-    expect(config({ 'log.retention.hours': '1' }).logRetentionMs).toBe(3_600_000)
-    expect(config({ 'log.retention.hours': '1', 'log.retention.minutes': '2' }).logRetentionMs).toBe(120_000)
-    expect(config({ 'log.retention.minutes': '2', 'log.retention.ms': '3' }).logRetentionMs).toBe(3)
-    expect(config({ 'log.retention.minutes': '-1' }).logRetentionMs).toBe(-1)
-    expect(config({ 'log.roll.hours': '2' }).logRollMs).toBe(7_200_000)
-  })
-
   it('uses the listener’s own values if there are any', () => {
     const subject = config({ 'listener.name.plaintext.max.connections': '5' })
     expect(subject.ofListener('PLAINTEXT', 'max.connections')).toBe(5)

@@ -91,10 +91,6 @@ export class BrokerConfig {
     return value
   }
 
-  numberOrNull(name: string): number | null {
-    return this.#value(name) === null ? null : this.number(name)
-  }
-
   boolean(name: string): boolean {
     return this.#value(name) === true
   }
@@ -127,29 +123,6 @@ export class BrokerConfig {
     const own = `${mechanism.toLowerCase()}.${name}`
     const isSet = this.properties.has(`listener.name.${listener.toLowerCase()}.${own}`)
     return this.ofListener(listener, isSet ? own : name)
-  }
-
-  /** The value of `log.retention.ms`, or of the configs in minutes or hours if it is not set. -1 is unlimited. */
-  get logRetentionMs(): number {
-    return this.#duration('log.retention.ms', ['log.retention.minutes', 60_000], ['log.retention.hours', 3_600_000])
-  }
-
-  get logRollMs(): number {
-    return this.#duration('log.roll.ms', ['log.roll.hours', 3_600_000])
-  }
-
-  get logRollJitterMs(): number {
-    return this.#duration('log.roll.jitter.ms', ['log.roll.jitter.hours', 3_600_000])
-  }
-
-  #duration(name: string, ...others: readonly (readonly [string, number])[]): number {
-    const own = this.numberOrNull(name)
-    if (own !== null) return own
-    for (const [other, factor] of others) {
-      const value = this.numberOrNull(other)
-      if (value !== null) return value < 0 ? -1 : value * factor
-    }
-    throw new ConfigError(`${name} is not set`)
   }
 
   #value(name: string): ConfigValue {

@@ -43,7 +43,6 @@ export {
   ConfigSource,
 } from './resolver.ts'
 export {
-  isListConfig,
   validateClientMetricsConfigs,
   validateDynamicBrokerConfigs,
   validateGroupConfigs,

@@ -144,11 +144,6 @@ const LISTENER_ONLY_CONFIGS: ReadonlySet<string> = new Set(
   ),
 )
 
-/** True if the config's value is a list, so that APPEND and SUBTRACT work on it. */
-export function isListConfig(definitions: ConfigDefinitions, name: string): boolean {
-  return definitions.get(name)?.type === 'list'
-}
-
 function validateAll(definitions: ConfigDefinitions, configs: ReadonlyMap<string, string>, kind: string): void {
   for (const name of configs.keys()) {
     if (!definitions.has(name)) throw new ConfigError(`Unknown ${kind} config name: ${name}`)

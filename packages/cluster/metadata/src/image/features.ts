@@ -53,11 +53,6 @@ export class FeaturesDelta {
     this.image = image
   }
 
-  /** The new metadata.version, or null if it did not change. */
-  get metadataVersionChange(): number | null {
-    return this.changes.get(METADATA_VERSION) ?? null
-  }
-
   setLevel(record: FeatureLevelRecord): void {
     this.changes.set(record.name, record.featureLevel === 0 ? null : record.featureLevel)
   }

@@ -323,10 +323,6 @@ export class TopicsDelta {
     }
   }
 
-  topicChanged(id: Uuid): boolean {
-    return this.changedTopics.has(id) || this.deletedTopicIds.has(id)
-  }
-
   localChanges(brokerId: number): LocalChanges {
     const deletes: { topic: string; topicId: Uuid; partition: number }[] = []
     const leaders: LocalPartition[] = []

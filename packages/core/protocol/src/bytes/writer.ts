@@ -230,14 +230,6 @@ export class Writer {
     this.uvarint(count + 1)
   }
 
-  nullCount(): void {
-    this.#putInt32(-1)
-  }
-
-  compactNullCount(): void {
-    this.#putByte(0)
-  }
-
   /**
    * Begins a section with a uvarint size prefix. Pass the result to `endSized`, which shifts the section if the prefix
    * needs more than one byte. Payloads inside are copied, not linked.

@@ -86,7 +86,7 @@ describe('BatchBuilder', () => {
       builder.append(record.timestamp, record.key, record.value, record.headers)
     }
     expect(builder.sizeInBytes).toBe(plain.length)
-    expect([builder.recordCount, builder.lastDelta]).toEqual([5, 4])
+    expect(builder.recordCount).toBe(5)
     expect(builder.build().toString('hex')).toBe(plain.toString('hex'))
   })
 

@@ -83,11 +83,6 @@ export class BatchBuilder {
     return this.position
   }
 
-  /** Offset delta of the last record; -1 before the first. */
-  get lastDelta(): number {
-    return this.lastOffsetDelta
-  }
-
   /** An upper bound for the bytes that one more record adds to the uncompressed batch. The size of headers is exact. */
   static sizeUpperBound(
     key: Buffer | null,

@@ -14,7 +14,6 @@ export {
   isMessageLogAppendTime,
   type LegacyRecord,
   type LegacyResult,
-  messageAttributes,
   messageCodec,
   messageCrc,
   messageTimestamp,

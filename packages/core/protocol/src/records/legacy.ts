@@ -51,10 +51,6 @@ export function messageCrc(buffer: Buffer, position: number): number {
   return buffer.readUInt32BE(position + LOG_OVERHEAD)
 }
 
-export function messageAttributes(buffer: Buffer, position: number): number {
-  return buffer.readInt8(position + ATTRIBUTES_OFFSET)
-}
-
 export function messageCodec(buffer: Buffer, position: number): CompressionCodec {
   return ((buffer[position + ATTRIBUTES_OFFSET] as number) & CODEC_MASK) as CompressionCodec
 }

@@ -39,7 +39,6 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
   const steps = (newest?.steps ?? []).map((step) => {
     const total = (field: 'records' | 'rate' | 'dropped' | 'lag'): number =>
       byName.reduce((sum, one) => sum + (one.get(step.name)?.[field] ?? 0), 0)
-    // The reports of earlier versions lack this field.
     const isLagStale = byName.some((one) => one.get(step.name)?.isLagStale === true)
     return {
       ...step,

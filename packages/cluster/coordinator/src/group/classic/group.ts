@@ -110,10 +110,6 @@ export class ClassicGroup {
     return this.#members.values()
   }
 
-  get staticCount(): number {
-    return this.#staticMembers.size
-  }
-
   member(memberId: string): ClassicMember | undefined {
     return this.#members.get(memberId)
   }
@@ -124,11 +120,6 @@ export class ClassicGroup {
 
   isLeader(memberId: string): boolean {
     return this.leaderId === memberId
-  }
-
-  /** True if the group only holds offsets and never had members. */
-  get isSimple(): boolean {
-    return this.protocolType === null && this.size === 0 && this.pendingJoin.size === 0
   }
 
   get usesConsumerProtocol(): boolean {
