@@ -38,8 +38,8 @@ interface Cluster {
 }
 
 interface PersonKeys {
-  /** The topic that stores the keys. Older registries do not report it. */
-  readonly topic?: string
+  /** The topic that stores the keys. */
+  readonly topic: string
   readonly keys: readonly { readonly subject: string }[]
 }
 
