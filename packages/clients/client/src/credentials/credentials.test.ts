@@ -3,7 +3,7 @@ import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { inspect } from 'node:util'
 import type { Clock } from '@ottla/base'
-import { NodeClock } from '@ottla/io-node'
+import { SimClock } from '@ottla/io-sim'
 import { AuthenticationError, saslExchange } from '@ottla/net'
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -17,25 +17,25 @@ const SECRET = 'hunter+2'
 describe('the token cache', () => {
   function setUp() {
     const time = { ms: 0 }
-    const real = new NodeClock()
+    const timers = new SimClock()
     const clock: Clock = {
       now: () => time.ms,
       monotonic: () => time.ms,
-      schedule: (delayMs, fire) => real.schedule(delayMs / 1000, fire),
-      defer: (run) => real.defer(run),
+      schedule: (delayMs, fire) => timers.schedule(delayMs, fire),
+      defer: (run) => timers.defer(run),
     }
     const issue = vi.fn(async (): Promise<IssuedToken> => ({ value: `at ${time.ms}`, lifetimeMs: 100_000 }))
     const cache = new TokenCache(clock, issue)
     const tokenAt = async (ms: number): Promise<string> => {
       time.ms = ms
-      return (await cache.get()).value
+      return (await timers.drive(cache.get())).value
     }
     return { cache, issue, tokenAt }
   }
 
   it('shares one request, and refreshes before connections re-authenticate', async () => {
-    const { issue, tokenAt } = setUp()
-    await Promise.all([tokenAt(0), tokenAt(0), tokenAt(0)])
+    const { cache, issue, tokenAt } = setUp()
+    await Promise.all([cache.get(), cache.get(), cache.get()])
     expect(await tokenAt(79_000)).toBe('at 0')
     expect(issue).toHaveBeenCalledOnce()
     expect(await tokenAt(84_000)).toBe('at 84000')
