@@ -19,7 +19,7 @@ const PARTLY_LONG = globSync(ALL, { cwd: import.meta.dirname })
 export default defineConfig({
   test: {
     globalSetup: ['tools/test-setup.mjs'],
-    setupFiles: ['tools/test-logs.ts', 'tools/test-signals.ts'],
+    setupFiles: ['tools/test-buffers.ts', 'tools/test-logs.ts', 'tools/test-signals.ts'],
     silent: 'passed-only',
     // A hang guard, at least ten times what the slowest test expects; never an assertion about speed.
     testTimeout: 180_000,

@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import { BufferPool, MetricRegistry, type Network, silentLogger } from '@ottla/base'
 import { SimRandom } from '@ottla/io-sim'
 import {
@@ -12,9 +14,13 @@ import { NodeClock } from './clock.ts'
 import { NodeNetwork } from './network.ts'
 import { NodeTransport } from './transport.ts'
 
-/** Answers each request, some of them later. Counts the requests whose body does not match their id. */
+/** Not a Kafka API. A client of another test may still be reconnecting to the port that this listener was assigned. */
+const API_KEY = 30_000
+const API_VERSIONS_REQUEST = Buffer.from('0000000a0012000000000001ffff', 'hex')
+
+/** Responds to each request, sometimes after a delay. Records the requests whose body does not match their id. */
 class CheckingHandler implements ConnectionHandler<null> {
-  broken = 0
+  readonly corrupted: string[] = []
   readonly direct = new Set<boolean>()
   readonly #clock: NodeClock
   readonly #random: SimRandom
@@ -28,33 +34,40 @@ class CheckingHandler implements ConnectionHandler<null> {
     return null
   }
 
-  policy() {
+  policy(apiKey: number) {
+    if (apiKey !== API_KEY) return null
     return { maxBytes: 10_000_000, pipelined: true, borrow: true, trusted: this.#random.chance(0.5) }
   }
 
   handle(request: RequestFrame<null>): void {
     this.direct.add((request.connection.transport as NodeTransport).direct)
     this.#check(request)
+    // On a busy machine, a slow handler mutes its connection in the same way.
+    if (this.#random.chance(0.2)) request.connection.mute(1 + this.#random.below(3))
     if (this.#random.chance(0.5)) {
-      this.#answer(request)
+      this.#respond(request)
       return
     }
     request.own()
     request.allowNext()
     this.#clock.schedule(this.#random.below(5), () => {
       this.#check(request)
-      this.#answer(request)
+      this.#respond(request)
     })
   }
 
   closed(): void {}
 
-  #check(request: RequestFrame<null>): void {
-    const fill = request.correlationId & 0xff
-    if (!request.bytes.subarray(8).every((byte) => byte === fill)) this.broken++
+  #check({ bytes, correlationId }: RequestFrame<null>): void {
+    const body = bytes.subarray(8)
+    const expected = Buffer.alloc(body.length, correlationId & 0xff)
+    if (body.equals(expected)) return
+    const position = body.findIndex((byte, index) => byte !== expected[index])
+    const actual = body.toString('hex', position, position + 32)
+    this.corrupted.push(`request ${correlationId}, byte ${position} of ${body.length}: ${actual}`)
   }
 
-  #answer(request: RequestFrame<null>): void {
+  #respond(request: RequestFrame<null>): void {
     const response = Buffer.alloc(8)
     response.writeInt32BE(4, 0)
     response.writeInt32BE(request.correlationId, 4)
@@ -76,7 +89,7 @@ async function talk(
     const body = random.below(random.pick([10, 1000, 100_000, 500_000]))
     const frame = Buffer.alloc(12 + body, id & 0xff)
     frame.writeInt32BE(8 + body, 0)
-    frame.writeInt32BE(0, 4)
+    frame.writeInt16BE(API_KEY, 4)
     frame.writeInt32BE(id, 8)
     frames.push(frame)
   }
@@ -134,6 +147,8 @@ describe('frames over TCP', () => {
         maxConnections: 100,
         maxConnectionsPerIp: 100,
       })
+      const stranger = connect(listener.address.port, '127.0.0.1').end(API_VERSIONS_REQUEST)
+      await once(stranger.resume(), 'close')
       const talks = Array.from({ length: 8 }, (_, i) =>
         talk(network, listener.address.port, 1000 * i, 40, new SimRandom(100 + i)),
       )
@@ -142,7 +157,7 @@ describe('frames over TCP', () => {
         expect(ids).toEqual(Array.from({ length: 40 }, (_, j) => 1000 * i + j))
       }
       await listener.drain(10_000)
-      expect(handler.broken).toBe(0)
+      expect(handler.corrupted).toEqual([])
       expect(handler.direct).toEqual(new Set([direct]))
       expect(pool.lentBytes).toBe(0)
       expect(listener.connections.size).toBe(0)

@@ -1,5 +1,5 @@
 /** Random concurrent operations on several partitions, while the disk fills up or single operations fail. */
-import { BufferPool, DiskError, randomUuid, sleep } from '@ottla/base'
+import { DiskError, randomUuid, sleep } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { LogManager } from '../manager/log-manager.ts'
@@ -128,8 +128,6 @@ async function run(seed: number, inject: (world: TestWorld) => void): Promise<vo
   const walLimits = { ...OPTIONS.walLimits, directWriteBytes: load.directWriteBytes }
   const manager = await startLogManager(world, CONFIG, { ...OPTIONS, walLimits })
   const { pool } = manager.limits.tailBudget
-  // A reader or writer that still uses a released chunk now sees garbage.
-  pool.takeBack = (bytes) => BufferPool.prototype.takeBack.call(pool, bytes.fill(0xdb))
   const logs = await clock.drive(Promise.all([0, 1, 2].map((index) => manager.create('t', index, randomUuid(random)))))
   const clients = logs.map((log) => new Client(world, manager, log, load))
   sim.latency = (operation) => random.below(operation === 'sync' ? load.maxFlushMs : 3)
