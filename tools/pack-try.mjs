@@ -238,7 +238,7 @@ async function tryOn({ version, servers }, tarballs, scratch) {
   for (const command of ['dev', 'start']) {
     await check(`${name}: ottla ${command} says which Node it needs`, () => {
       const output = run(ottla, [command], project, 1)
-      expect(/^[^\n]*needs Node 22\.18[^\n]*\n$/.test(output), `it printed ${output}`)
+      expect(/^[^\n]*requires Node 22\.18[^\n]*\n$/.test(output), `it printed ${output}`)
     })
   }
 }

@@ -86,7 +86,7 @@ export class WatchedNode {
       const body = await response.text()
       return response.ok ? null : `the gateway responds with ${response.status} ${body}`
     } catch (error) {
-      return `the gateway does not respond: ${String((error as Error).cause ?? error)}`
+      return `the gateway is not responding: ${String((error as Error).cause ?? error)}`
     }
   }
 

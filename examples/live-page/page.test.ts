@@ -39,7 +39,7 @@ it('says what to do if the gateway is not there', async () => {
   expect([response.status, await response.text()]).toEqual([502, expect.stringContaining('--gateway')])
 
   const sales = new Gateway({ url }).topic('sales')
-  await expect(sales.read({ partition: 0 })).rejects.toThrow(/runs at this URL$/)
+  await expect(sales.read({ partition: 0 })).rejects.toThrow(/is running at this URL$/)
   vi.stubGlobal('location', new URL('http://localhost:5173/cart'))
   onTestFinished(() => void vi.unstubAllGlobals())
   await expect(sales.read({ partition: 0 })).rejects.toThrow(/--allow-origin http:\/\/localhost:5173$/)

@@ -32,7 +32,7 @@ async function logOfFailedConnection(createLogger: (stream: PassThrough) => Leve
   return String(stream.read() ?? '')
 }
 
-const MESSAGE = 'a node cannot be reached; trying again'
+const MESSAGE = 'cannot reach a node; retrying'
 const FIELDS = { logger: 'kafka', address: '127.0.0.1:1' }
 
 test('pino gets structured fields, and applies its level', async () => {
@@ -52,7 +52,7 @@ test('winston gets structured fields, and applies its level', async () => {
 
 test('console gets the message and the fields', async () => {
   expect(await logOfFailedConnection((stream) => new console.Console(stream))).toMatch(
-    /^a node cannot .*address: '127.0.0.1:1'/s,
+    /^cannot reach a node.*address: '127.0.0.1:1'/s,
   )
 })
 

@@ -79,5 +79,5 @@ test.each([
 
 test('the log says why a device with MQTT 3.1.1 is refused', async () => {
   await mosquitto('pub', '-V mqttv311 -u alice -P secret -q 1 -i lamp -t no/route -m a')
-  await expect.poll(() => gateway.output(), { timeout: 30_000 }).toMatch(/ends the connection of a device.*lamp/)
+  await expect.poll(() => gateway.output(), { timeout: 30_000 }).toMatch(/closing an MQTT client's connection.*lamp/)
 })

@@ -181,7 +181,7 @@ test('the port presents a renewed certificate without a restart', async () => {
 })
 
 test.each([
-  ['ottla.metrics.token.file=', 'also needs ottla.metrics.token.file'],
+  ['ottla.metrics.token.file=', 'also requires ottla.metrics.token.file'],
   ['ottla.metrics.token.file=/dev/null', 'at least 32'],
   ['ottla.metrics.certificate.listener=PLAINTEXT', 'SSL or SASL_SSL'],
 ])('a node does not start with %s', async (override, message) => {

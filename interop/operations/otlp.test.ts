@@ -126,7 +126,7 @@ test('JSON, to a receiver that starts late', async () => {
     OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
     OTEL_EXPORTER_OTLP_TIMEOUT: '1000',
   })
-  const hasWarned = (): true | undefined => broker.output().includes('the metrics were not sent') || undefined
+  const hasWarned = (): true | undefined => broker.output().includes('failed to export metrics') || undefined
   await until('the broker warns', LIMIT_MS, hasWarned, () => broker.output())
   const { found } = await received(url, startReceiver(port))
   assert.equal(found.headers['content-type'], 'application/json')

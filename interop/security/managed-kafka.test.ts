@@ -206,7 +206,7 @@ describe.each([
       ...Object.fromEntries(topics.map((topic) => [`${topic}replication.factor`, '1'])),
     })
     const child = start('mirror-maker', config)
-    await printed(child, /a flow writes only heartbeats/)
+    await printed(child, /a replication flow is emitting only heartbeats/)
     await expect.poll(() => recordsOf('A.orders', target.bootstrapServers), POLL_OPTIONS).toContain('first')
     expect(await runOttla(['mirror-maker', config, '--status'])).toContain('waiting')
     await stopChild(child)

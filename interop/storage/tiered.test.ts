@@ -111,8 +111,8 @@ test('Ottla tiers into MinIO, and names a wrong bucket or key at its start', asy
       'rsm.config.storage.aws.secret.access.key': secret,
       'remote.log.manager.task.interval.ms': '500',
     })
-  await expect(start('missing', SECRET)).rejects.toThrow(/cannot be used: .*bucket/)
-  await expect(start(BUCKET, 'wrong')).rejects.toThrow(/cannot be used: .*key/)
+  await expect(start('missing', SECRET)).rejects.toThrow(/for tiered storage: .*bucket/)
+  await expect(start(BUCKET, 'wrong')).rejects.toThrow(/for tiered storage: .*key/)
   const ottla = await start(BUCKET, SECRET)
   onTestFinished(async () => {
     await ottla.kill()

@@ -514,7 +514,7 @@ class StructCode {
 
   #typeName(type: FieldType, field: Field): string {
     if (type.kind === 'struct') return this.#nameOf(type)
-    if (type.kind === 'array') throw new Error('array of arrays')
+    if (type.kind === 'array') throw new Error('nested arrays are not supported')
     switch (type.name) {
       case 'bool':
         return 'boolean'

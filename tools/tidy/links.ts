@@ -31,7 +31,7 @@ export function links(files: readonly SourceFile[], exists: (path: string) => bo
     for (const { 1: name, index } of text.matchAll(SOURCE_FILE)) {
       const end = `/${name!.replace(/^(?:\.\.?\/)+/, '')}`
       if (!/[A-Z]|^\./.test(end.slice(1)) && !paths.some((one) => one.endsWith(end))) {
-        add(index, `there is no file ${name}`)
+        add(index, `file ${name} does not exist`)
       }
     }
   }

@@ -103,7 +103,7 @@ async function printed(bootstrap: string, line: Line): Promise<{ text: string; n
   const { code, stdout, stderr } = await runCommand(nodeBinary, [MAIN, ...command.split(' ')], { stdin, env })
   return {
     text: normalised(`${stdout}${stderr}exit code ${code}\n`),
-    notServed: /does not offer this|UNSUPPORTED_VERSION/.test(stderr),
+    notServed: /does not support this|UNSUPPORTED_VERSION/.test(stderr),
   }
 }
 

@@ -64,7 +64,7 @@ export async function logInAndOut(page: Page): Promise<void> {
   const problems = await accessProblems(page, 'the login')
   if (problems.length > 0) throw new Error(problems.join('; '))
   await logIn(page, 'alice', 'wrong')
-  await page.getByText('The name or the password is wrong').waitFor()
+  await page.getByText('Invalid username or password').waitFor()
   await logIn(page, 'alice', 'alice-secret')
   await page.getByRole('heading', { name: 'Topics' }).waitFor()
   await page.goto('/access')

@@ -62,7 +62,7 @@ export async function writeLines(page: Page): Promise<void> {
   }`)
   await page.getByText('dropped.bin is not UTF-8 text').waitFor()
   await page.getByRole('textbox', { name: /^Values/ }).fill('a')
-  await write(page, /^There is no topic "misspelled"/)
+  await write(page, /^Topic "misspelled" does not exist/)
   if (problems.length > 0) throw new Error(problems.join('; '))
 }
 

@@ -9,7 +9,7 @@ const runsServers = major > 22 || (major === 22 && minor >= 18)
 const first = process.argv[2]
 // The other commands also work with Node 20.
 if (!runsServers && ['dev', 'start', 'storage'].includes(first)) {
-  console.error(`ottla ${first} needs Node 22.18 or newer; this is Node ${process.versions.node}`)
+  console.error(`ottla ${first} requires Node 22.18 or newer; this is Node ${process.versions.node}`)
   process.exit(1)
 }
 // Node 20 lacks these built-ins. Only the command adds them: a library must not patch an application's globals.

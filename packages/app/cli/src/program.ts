@@ -318,13 +318,13 @@ function printLine(line: string): void {
 }
 
 function rejectAmbiguousPort(): never {
-  throw new InvalidArgumentError('Write --kafka-port, or --http-port for the console and metrics.')
+  throw new InvalidArgumentError('Use --kafka-port, or --http-port for the console and metrics.')
 }
 
 function brokerCount(text: string): number {
   const value = Number(text)
   if (!/^\d+$/.test(text) || value < 1 || value > MAX_LOCAL_BROKERS) {
-    throw new InvalidArgumentError(`A cluster on this machine has 1 to ${MAX_LOCAL_BROKERS} brokers.`)
+    throw new InvalidArgumentError(`A local cluster must have 1 to ${MAX_LOCAL_BROKERS} brokers.`)
   }
   return value
 }

@@ -53,7 +53,7 @@ it('applies the file of init with all its examples, and a second time changes no
   expect(first.out).toContain(
     '+ create topic greetings\n    partitions: 3\n    replicationFactor: 1\n    retention.ms: 604800000\n',
   )
-  expect(first.err).toMatch(/gets fewer replicas.*the ACLs are skipped.*Applied 4 changes/s)
+  expect(first.err).toMatch(/will have fewer replicas.*skipping ACLs.*Applied 4 changes/s)
   expect(await run('apply', '-f', file)).toMatchObject({ code: 0, out: '' })
 })
 
@@ -91,7 +91,7 @@ it.each([
   ['topcis:\n', ':1: unknown key "topcis". Did you mean topics'],
   ['topics:\n  a:\n    partitons: 1\n', ':3: unknown key "partitons". Did you mean partitions?'],
   ['topics:\n  a:\n  a:\n', ':3: a is defined twice'],
-  ['topics:\n  a: { configs: { retention.ms: 1GiB } }\n', ':2: retention.ms: "1GiB" is not a duration'],
+  ['topics:\n  a: { configs: { retention.ms: 1GiB } }\n', ':2: retention.ms: invalid duration "1GiB"'],
   ['acls:\n  - { user: a, allow: [raed], topic: t }\n', ':2: allow cannot be "raed". Did you mean read?'],
   ['schemas:\n  s: { file: no.avsc }\n', ':2: no.avsc cannot be read'],
   ['connectors:\n  c:\n    password: ${env:NO_SUCH}\n', ':3: the environment variable NO_SUCH is not set'],
@@ -226,6 +226,6 @@ it('checks the permission for ACLs before any change, and sends no DeleteAcls fo
     { ...own, operation: 'alter', permission: 'deny' },
   ])
   await expect.poll(() => acls.list(), { timeout: 20_000 }).toHaveLength(2)
-  expect((await apply(text)).err).toContain('ALTER for the cluster')
+  expect((await apply(text)).err).toContain('ALTER permission on the cluster')
   expect(await topics.list()).toEqual([])
 })

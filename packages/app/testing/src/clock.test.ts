@@ -156,6 +156,6 @@ it('gives each cluster its own clock', async () => {
     days.push(Math.round(((await cluster.waitForRecords(orders))[0]!.timestamp - Date.now()) / DAY_MS) + 1)
   }
   expect(days).toEqual([31, 1])
-  await expect(one.clock.advance('7 dais')).rejects.toThrow('is not a duration')
-  await expect(one.clock.advance(-1)).rejects.toThrow('is not a duration')
+  await expect(one.clock.advance('7 dais')).rejects.toThrow('invalid duration')
+  await expect(one.clock.advance(-1)).rejects.toThrow('invalid duration')
 })

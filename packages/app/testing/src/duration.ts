@@ -7,5 +7,5 @@ export type Duration = number | string
 export function msOf(duration: Duration): number {
   if (typeof duration === 'string') return parseDuration(duration)
   if (Number.isSafeInteger(Math.ceil(duration)) && duration >= 0) return Math.ceil(duration)
-  throw new RangeError(`${duration} is not a duration. Use a non-negative number of ms, or a string such as '7d'`)
+  throw new RangeError(`invalid duration ${duration}. Use a non-negative number of ms, or a string such as '7d'`)
 }

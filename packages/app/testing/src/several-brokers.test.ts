@@ -81,7 +81,7 @@ describe('startKafka with several brokers', () => {
     await expect(startKafka({ brokers: 0 })).rejects.toThrow('brokers: 0')
     await expect(startKafka({ brokers: 2, topics: ['no such name!'] })).rejects.toThrow('topic no such name!')
     await using server = await startKafka({ brokers: 2 })
-    expect(() => server.broker(3)).toThrow('there is no broker 3, only 1 to 2')
+    expect(() => server.broker(3)).toThrow('broker 3 does not exist. Valid ids are 1 to 2')
     await server.broker(2).stop()
     expect(() => server.broker(2).node).toThrow('broker 2 is not running')
   })

@@ -246,7 +246,7 @@ class Run {
       this.#ticks.cancel()
     }
     if (unused.length === 0) return
-    throw new Error(`these faults never hit a request. Correct them, or call cancel():\n  ${unused.join('\n  ')}`)
+    throw new Error(`these faults never matched a request. Correct them, or call cancel():\n  ${unused.join('\n  ')}`)
   }
 }
 
@@ -255,7 +255,7 @@ function runningKafka(run: Run): RunningKafka {
   const first = brokers[0]!
   const urlOf = (service: 'registry' | 'gateway' | 'mqtt' | 'connect' | 'sql'): string => {
     const url = run.services?.[service]?.url
-    if (url === undefined) throw new Error(`there is no ${service}Url. Use startKafka({ ${service}: true })`)
+    if (url === undefined) throw new Error(`${service}Url is not available. Use startKafka({ ${service}: true })`)
     return url
   }
   const running: Omit<RunningKafka, 'registryUrl' | 'gatewayUrl' | 'mqttUrl' | 'connectUrl' | 'sqlUrl'> = {

@@ -87,7 +87,7 @@ export class TestBroker implements RunningBroker {
   }
 
   async start(): Promise<void> {
-    if (this.#run !== null) throw new Error(`broker ${this.id} runs already`)
+    if (this.#run !== null) throw new Error(`broker ${this.id} is already running`)
     const { clusterId, host, properties, loggerOf, time, interceptor } = this.#options
     const config = new BrokerConfig(properties.ofBroker(this.id, this.#port))
     const clock = new NodeClock({ time })

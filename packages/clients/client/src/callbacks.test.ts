@@ -125,7 +125,7 @@ describe.each(Object.entries({ throws, rejects, rejectsInOtherRealm }))('a callb
     const { server, kafka } = await startClient({ logger: { debug: fail, info: fail, warn: fail, error: fail } })
     await server.broker(1).kill()
     const sent = kafka.producer().send('orders', { value: 'a' })
-    await eventually(() => stderr.mock.calls.join()).toMatch(/the logger has failed.*cannot be reached/)
+    await eventually(() => stderr.mock.calls.join()).toMatch(/the logger failed.*cannot reach a node/)
     await server.broker(1).start()
     expect(await sent).toMatchObject({ offset: 0 })
   })

@@ -90,7 +90,7 @@ export async function kafkaOptionsOf(
   const explicitProtocol = properties.take('security.protocol')?.toUpperCase()
   const protocol = explicitProtocol ?? 'PLAINTEXT'
   if (!/^(SASL_)?(PLAINTEXT|SSL)$/.test(protocol)) {
-    throw invalid(`security.protocol=${protocol}: write PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
+    throw invalid(`security.protocol=${protocol}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
   }
   const hasTls = protocol.endsWith('SSL')
   const brokers = brokersOf(properties, hasTls)
@@ -105,7 +105,7 @@ export async function kafkaOptionsOf(
     )
   }
   if (protocol.startsWith('SASL_') && sasl === null) {
-    throw invalid(`security.protocol=${protocol} needs sasl.mechanism, sasl.username and sasl.password`)
+    throw invalid(`security.protocol=${protocol} requires sasl.mechanism, sasl.username and sasl.password`)
   }
   if (warning !== null) context.onWarning?.(warning)
   return {

@@ -42,7 +42,7 @@ it('times out on a body that never ends', async () => {
 it('limits the decompressed size of a response', async () => {
   const bomb = Buffer.concat(Array.from<Buffer>({ length: 1024 }).fill(gzipSync(Buffer.alloc(1 << 20))))
   const response = request((_, out) => out.writeHead(200, { 'content-encoding': 'gzip' }).end(bomb))
-  await expect(response).rejects.toThrow('the response has more than')
+  await expect(response).rejects.toThrow('the response exceeds')
 })
 
 it('rejects with the reason of an aborted signal', async () => {

@@ -42,7 +42,7 @@ export async function connectRequest<Kind extends keyof ConnectResponses>(
   errorOf: (failure: ConnectFailure) => Error,
 ): Promise<ConnectResponses[Kind]> {
   if (!/^https?:\/\//i.test(address) || !URL.canParse(address)) {
-    const reason = 'Kafka Connect needs an address such as http://127.0.0.1:8083'
+    const reason = 'Kafka Connect requires a URL such as http://127.0.0.1:8083'
     throw errorOf({ code: 'INVALID_URL', reason, url: '', status: 0 })
   }
   const { origin, pathname, username } = new URL(address)

@@ -110,14 +110,18 @@ export function toKafkaError(error: unknown, details: KafkaErrorDetails = {}): E
   const at = details.address === undefined ? '' : ` at ${details.address}`
   if (error instanceof NetworkError) return networkFailure(error, `${request}${at}`, details)
   if (error instanceof UnsupportedRequestError) {
-    return new KafkaError('UNSUPPORTED_VERSION', `${error.message}. The broker is too old, or does not offer this.`, {
-      ...details,
-      errorCode: ErrorCode.UNSUPPORTED_VERSION,
-      cause: error,
-    })
+    return new KafkaError(
+      'UNSUPPORTED_VERSION',
+      `${error.message}. The broker is too old, or does not support this feature.`,
+      {
+        ...details,
+        errorCode: ErrorCode.UNSUPPORTED_VERSION,
+        cause: error,
+      },
+    )
   }
   if (error instanceof ProtocolError) {
-    const message = `${request}${at} got a response that cannot be read: ${error.message}`
+    const message = `${request}${at} returned an invalid response: ${error.message}`
     return new KafkaError('UNKNOWN_SERVER_ERROR', message, { ...details, cause: error })
   }
   return toError(error)
@@ -158,10 +162,10 @@ const FATAL_NETWORK_ERRORS: readonly string[] = ['EPROTO', 'ETLS', 'EMSGSIZE']
 const CERTIFICATE_ALERT = /_ALERT_(\w*CERTIFICATE\w*|UNKNOWN_CA)$/
 
 const NETWORK_ADVICE: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'Nothing listens at this address: check host and port, and that the broker runs.',
+  ECONNREFUSED: 'Nothing is listening at this address: check the host and port, and that the broker is running.',
   ENOTFOUND: 'The host name does not resolve: check the address for typos.',
-  ECONNRESET: 'The broker may have stopped. If it runs, its port may require `sasl` or `tls`.',
-  ETLS: 'If your own authority has signed the certificate of the broker, pass its certificate as `tls.ca`.',
+  ECONNRESET: 'The broker may have stopped. If it is running, its port may require `sasl` or `tls`.',
+  ETLS: "If a private CA signed the broker's certificate, pass the CA certificate as `tls.ca`.",
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED:
     'Set `tls.cert` and `tls.key`. In client properties, set `ssl.keystore.location`.',
   EPROTO: 'Check that this is a Kafka port, and that `tls` matches the listener.',

@@ -46,7 +46,7 @@ describe('health', () => {
     await failure
     await eventually(() => kafka.health()).toMatchObject({
       status: 'down',
-      reason: 'a consumer has failed: no database',
+      reason: 'a consumer failed: no database',
     })
     await consumer.close()
     await eventually(() => kafka.health()).toMatchObject({ status: 'up', consumers: [] })

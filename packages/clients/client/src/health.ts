@@ -115,7 +115,7 @@ function summarize(
     return { status: 'down', reason: unreachable[0]?.reason ?? 'the cluster lists no brokers' }
   }
   const failed = consumers.find(({ state }) => state === 'failed')
-  if (failed !== undefined) return { status: 'down', reason: `a consumer has failed: ${failed.reason}` }
+  if (failed !== undefined) return { status: 'down', reason: `a consumer failed: ${failed.reason}` }
   if (unreachable.length > 0) return { status: 'degraded', reason: unreachable[0]!.reason }
   const waiting = consumers.find(({ state }) => state === 'joining' || state === 'stalled')
   if (waiting === undefined) return { status: 'up', reason: null }

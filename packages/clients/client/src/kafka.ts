@@ -110,7 +110,10 @@ export class Kafka {
     const { logger, tls = false, clientCertificate, sasl, world, registry, ...engineOptions } = options
     if (typeof tls === 'object') checkOptions('`tls`', tls, TLS_OPTIONS)
     if (clientCertificate !== undefined && (tls === false || (tls !== true && tls.secureContext !== undefined))) {
-      throw new KafkaError('INVALID_ARGUMENT', '`clientCertificate` needs `tls`, without a `secureContext`')
+      throw new KafkaError(
+        'INVALID_ARGUMENT',
+        '`clientCertificate` requires `tls`, and cannot be combined with `secureContext`',
+      )
     }
     if (sasl !== undefined) checkSaslOptions(sasl)
     const clientWorld = world ?? nodeWorld({ tls, clientCertificate, logger })

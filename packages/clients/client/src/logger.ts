@@ -30,7 +30,7 @@ export function loggerOf(given: Logger | LevelLogger | LogLevel | undefined): Lo
 
 /** If the application's logger fails, the line goes to stderr. */
 export function logSafely(write: () => unknown, message: string): void {
-  notify(write, (error) => stderrLogger().log('error', 'the logger has failed', { reason: error.message, message }))
+  notify(write, (error) => stderrLogger().log('error', 'the logger failed', { reason: error.message, message }))
 }
 
 function adapt(target: CallableLogger, name: string): Logger {

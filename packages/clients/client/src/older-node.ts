@@ -36,7 +36,7 @@ function loadOrExplain(load: () => InstalledZstd): InstalledZstd {
     const missing = code === 'MODULE_NOT_FOUND'
     throw new CompressionError(
       missing
-        ? 'zstd needs Node 22.15 or later. With an older Node, install the package @cloudpss/zstd.'
+        ? 'zstd requires Node 22.15 or later. With an older Node, install the package @cloudpss/zstd.'
         : `zstd: the package @cloudpss/zstd cannot be loaded: ${message}`,
       false,
       error,

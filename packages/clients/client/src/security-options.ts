@@ -116,7 +116,7 @@ export function checkClientCredentialsOptions(options: ClientCredentialsOptions)
   // The syntax of RFC 7628, which reserves `auth` for the token.
   for (const [name, value] of Object.entries(extensions)) {
     if (name !== 'auth' && /^[A-Za-z]+$/.test(name) && /^[ -~]+$/.test(value)) continue
-    throw invalid('a SASL extension needs an alphabetic name other than "auth", and a printable ASCII value')
+    throw invalid('a SASL extension requires an alphabetic name other than "auth", and a printable ASCII value')
   }
 }
 

@@ -117,9 +117,7 @@ export function string(): Serde<string> {
 export function json<T>(): Serde<T>
 export function json<T>(schema?: unknown): Serde<T> {
   if (schema !== undefined) {
-    throw new TypeError(
-      "json() of ottla/client takes no schema, and would check nothing. Use: import { json } from 'ottla/schema'",
-    )
+    throw new TypeError("json() from ottla/client does not accept a schema. Use: import { json } from 'ottla/schema'")
   }
   return {
     serialize: (value, context) => {
@@ -130,7 +128,7 @@ export function json<T>(schema?: unknown): Serde<T> {
     deserialize: (value) => {
       if (value[0] === 0) {
         throw new SyntaxError(
-          'this is not JSON. It begins with the byte 0, like records with a schema: ottla/schema can read them',
+          'the data is not valid JSON. It begins with the magic byte 0 of a record with a schema: read it with ottla/schema',
         )
       }
       return parseJson(value.toString('utf8')) as T

@@ -82,14 +82,14 @@ export async function readAudit(
   }))
   const warnings = new Set<string>()
   if (starts.some(({ offset }, at) => offset > 0 && offset === ranges[at]!.from)) {
-    warnings.add(`The retention of the topic ${auditTopic} may have deleted the oldest events of this time.`)
+    warnings.add(`Retention in topic ${auditTopic} may have deleted the oldest events of this period.`)
   }
   const handleEvent = (event: StoredAuditEvent | null): void => {
     if (event === null) return void warnings.add(`The topic ${auditTopic} has records that are not audit events.`)
     if (event.time < sinceMs || (detailsOf(event)?.firstTime ?? event.time) > untilMs) return
     if (principal !== undefined && event.principal !== principal) return
     if (event.event === 'dropped' && (event.details as { from?: string }).from !== undefined) {
-      warnings.add(`The brokers have dropped events of ${event.principal || event.host}, because there were too many.`)
+      warnings.add(`The brokers dropped events from ${event.principal || event.host} that exceeded the rate limit.`)
     }
     if (topic === undefined || (event.resource?.type === 'TOPIC' && event.resource.name === topic)) onEvent(event)
   }

@@ -31,7 +31,7 @@ export function checkedEntry(given: { readonly [Part in keyof CatalogEntry]?: un
   }
   if (!Array.isArray(tags) || tags.length > MAX_TAGS) refuse(`the tags must be a list of at most ${MAX_TAGS}`)
   if (!tags.every((tag): tag is string => typeof tag === 'string' && TAG_PATTERN.test(tag))) {
-    refuse('a tag must have 1 to 60 letters, digits or characters of _.:/=-, and no space')
+    refuse('a tag must consist of 1 to 60 letters, digits or the characters _.:/=-')
   }
   return { owner: owner.trim(), description: text, tags: [...new Set(tags)].sort() }
 }
@@ -72,7 +72,7 @@ export class TopicCatalog {
     if (rights === null) return await storeOf(this.#kafka).read(options)
     const { mayRead, isMissing } = rights
     if (isMissing) return new Map()
-    if (!mayRead) throw authorizationError(`READ for the topic ${CATALOG_TOPIC} to see owners, descriptions and tags`)
+    if (!mayRead) throw authorizationError(`READ on the topic ${CATALOG_TOPIC} to see owners, descriptions and tags`)
     return await this.#store.read(options)
   }
 }
@@ -95,10 +95,10 @@ export async function writeCatalog(kafka: Kafka, topic: string, given: CatalogEn
   const entry = checkedEntry(given)
   const { mayAlterConfigs, isMissing } = await topicRights(kafka, topic)
   // The responding broker may not know a new topic yet.
-  if (!mayAlterConfigs && !isMissing) throw authorizationError(`ALTER_CONFIGS for the topic ${topic}`)
+  if (!mayAlterConfigs && !isMissing) throw authorizationError(`ALTER_CONFIGS on the topic ${topic}`)
   await storeOf(kafka).write(topic, JSON.stringify(entry) === JSON.stringify(NO_ENTRY) ? null : entry)
 }
 
 function authorizationError(permission: string): KafkaError {
-  return new KafkaError('TOPIC_AUTHORIZATION_FAILED', `you need the permission ${permission}`)
+  return new KafkaError('TOPIC_AUTHORIZATION_FAILED', `permission denied: this operation requires ${permission}`)
 }

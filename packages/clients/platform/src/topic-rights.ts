@@ -81,7 +81,7 @@ export async function unmaskRefusal(kafka: Kafka, topic: string, user: string | 
   const name = UNMASK_PREFIX + topic
   if ((await topicRights(kafka, name)).mayAlterConfigs) return null
   const command = `ottla acl add alter-configs --user ${user ?? 'NAME'} --topic ${name}`
-  return `that needs the permission ALTER_CONFIGS for the topic name ${name}. An administrator grants it with \`${command}\``
+  return `this operation requires ALTER_CONFIGS permission on topic ${name}. An administrator can grant it with \`${command}\``
 }
 
 /** True if a broker promptly confirms that no schema registry has used this cluster. */

@@ -141,7 +141,7 @@ export class ByteReader {
 
   #take(length: number): number {
     const at = this.position
-    if (length > this.left) throw new RangeError('the data ends too early')
+    if (length > this.left) throw new RangeError('unexpected end of data')
     this.position += length
     return at
   }

@@ -35,23 +35,25 @@ it('compares a large enum in linear time', () => {
 it('has one budget for all patterns of a comparison', () => {
   const patternProperties = Object.fromEntries(many(300, (n) => [`x${n}${'[a-z]{1000}'.repeat(60)}`, {}]))
   const old = parse('JSON', { type: 'object', properties: { a: { type: 'string' } } })
-  expect(() => parse('JSON', { type: 'object', patternProperties }).problemsReading(old)).toThrow(/takes too long/)
+  expect(() => parse('JSON', { type: 'object', patternProperties }).problemsReading(old)).toThrow(
+    /exceeded the work limit/,
+  )
 })
 
 it('aborts type generation for a schema that expands exponentially', () => {
   const part = (n: number) => ({ $ref: `#/$defs/d${n}` })
   const $defs = Object.fromEntries(many(40, (n) => [`d${n}`, { allOf: [part(n + 1), part(n + 1)] }])) as object
   const schema = parse('JSON', { type: 'object', properties: { a: part(0) }, $defs: { ...$defs, d40: {} } })
-  expect(() => typeScriptOf(schema, 'Deep')).toThrow(/takes too long/)
+  expect(() => typeScriptOf(schema, 'Deep')).toThrow(/exceeded the work limit/)
 })
 
 it('aborts a small record that is expensive to decode', () => {
   const empty = Buffer.alloc(200_000, Buffer.from([0x0a, 0]))
-  expect(mismatch(record('PROTOBUF', proto(1000), empty))).toMatch(/takes too long/)
+  expect(mismatch(record('PROTOBUF', proto(1000), empty))).toMatch(/exceeded the work limit/)
   const items = { anyOf: many(20_000, (n) => ({ const: 20_000 - n })) }
   const ones = Buffer.from(JSON.stringify(many(100_000, () => 1)))
-  expect(mismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/takes too long/)
-  expect(mismatch(record('JSON', {}, Buffer.from(`[${'1e100,'.repeat(500_000)}1]`)))).toMatch(/takes too long/)
+  expect(mismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/exceeded the work limit/)
+  expect(mismatch(record('JSON', {}, Buffer.from(`[${'1e100,'.repeat(500_000)}1]`)))).toMatch(/exceeded the work limit/)
   expect(() => decodeValue(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)
 })
 

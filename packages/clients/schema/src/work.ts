@@ -8,7 +8,8 @@ export const STEP = 50
 export const MAX_WORK = 50_000_000
 
 const budget = new WorkBudget(
-  (task) => new SchemaError('TOO_COMPLEX', `${task} takes too long, because the schema or the data is too complex`),
+  (task) =>
+    new SchemaError('TOO_COMPLEX', `${task} exceeded the work limit, because the schema or the data is too complex`),
 )
 
 /** Throws a SchemaError that names `task` once `work` has spent more than `units`. */

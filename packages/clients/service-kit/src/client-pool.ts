@@ -152,7 +152,10 @@ export class ClientPool {
     if (this.#leases.size < maxClients) return
     idle.sort((a, b) => a.lastUsedAtMs - b.lastUsedAtMs)
     const evicted = idle.find((caller) => caller.principal === principal) ?? idle[0]!
-    this.#remove(credentialsKey(evicted.credentials), new HttpError(503, 'This idle login was closed. Try again'))
+    this.#remove(
+      credentialsKey(evicted.credentials),
+      new HttpError(503, "This session's connection was closed due to inactivity. Try again"),
+    )
   }
 
   /** Needs a new connection, because a broker checks credentials only during the handshake. */

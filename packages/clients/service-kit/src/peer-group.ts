@@ -87,7 +87,9 @@ export class PeerGroup implements RebalanceHandler {
     const { members: all, generationId } = joined
     const isPeer = await this.#peers.verify(all.map((one) => statement('member', one.memberId, one.metadata)))
     const nonPeer = all.find((_, at) => !isPeer[at])
-    if (nonPeer !== undefined) this.#warn('a member of the group is not a peer, and gets no work', nonPeer.memberId)
+    if (nonPeer !== undefined) {
+      this.#warn('a group member is not an authenticated peer and will not be assigned work', nonPeer.memberId)
+    }
     const assignments = await this.#handler.assign({ ...joined, members: all.filter((_, at) => isPeer[at]) })
     await this.#peers.attest(
       assignments.map(({ memberId, assignment }) => statement(`assignment ${generationId}`, memberId, assignment)),
@@ -100,7 +102,7 @@ export class PeerGroup implements RebalanceHandler {
     const attested = await this.#peers?.verify([statement(`assignment ${generationId}`, memberId, assignment)])
     if (attested?.[0] === false) {
       await this.lost()
-      this.#warn('the assignment is not from a peer, so the leader of the group is removed', leaderId)
+      this.#warn('the assignment did not come from an authenticated peer; removing the group leader', leaderId)
       if (leaderId !== memberId) await this.#remove(leaderId)
       return true
     }

@@ -47,7 +47,7 @@ export class ReadinessProbe {
     this.#expiresAtMs = Infinity
     this.#result = ping(this.#kafka, PROBE)
       .then(() => null)
-      .catch(() => 'no broker responds')
+      .catch(() => 'no broker is reachable')
       .finally(() => (this.#expiresAtMs = clock.monotonic() + RESULT_TTL_MS))
     return this.#result
   }

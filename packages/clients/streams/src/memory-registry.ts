@@ -6,7 +6,7 @@ export function memoryRegistry(): RegistryConnection {
   return {
     url: 'memory:',
     isInMemory: true,
-    request: () => Promise.reject(new StreamsError('INVALID_USAGE', 'a registry in memory has no HTTP API')),
+    request: () => Promise.reject(new StreamsError('INVALID_USAGE', 'an in-memory registry has no HTTP API')),
   }
 }
 

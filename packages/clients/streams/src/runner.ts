@@ -177,7 +177,10 @@ export class TopologyRunner {
     const store = this.#task.stores.get(name) ?? this.#globalStores.get(name)
     if (store !== undefined) return store as S
     const names = [...this.#task.stores.keys(), ...this.#globalStores.keys()]
-    throw new StreamsError('UNKNOWN_STORE', `there is no store "${name}": there are ${names.join(', ') || 'none'}`)
+    throw new StreamsError(
+      'UNKNOWN_STORE',
+      `store "${name}" does not exist. Available stores: ${names.join(', ') || 'none'}`,
+    )
   }
 
   async #processQueued(recordsPerCommit: number): Promise<void> {

@@ -54,7 +54,7 @@ test('stops if more results wait than allowed', async () => {
     .suppress(untilWindowCloses({ maxRecords: 1 }))
   const input = new TopologyTestDriver(builder.build()).createInputTopic(orders)
   await input.pipeInput('1', { region: 'EU', total: 5 })
-  await expect(input.pipeInput('2', { region: 'EU', total: 5 })).rejects.toThrow(/2 results .* raise `maxRecords`/)
+  await expect(input.pipeInput('2', { region: 'EU', total: 5 })).rejects.toThrow(/2 results, .* raise `maxRecords`/)
 })
 
 test('describes the topology with the words of Java', () => {

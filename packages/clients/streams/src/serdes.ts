@@ -48,7 +48,7 @@ export const defaultKey: Serde<unknown> = {
     const given = stringifyJson(value) ?? String(value)
     throw new StreamsError(
       'SERIALIZATION_FAILED',
-      `the key ${given} is not a string: set the serde of the keys, for example \`{ key: json() }\``,
+      `the key ${given} is not a string: set a key serde, for example \`{ key: json() }\``,
     )
   },
   deserialize: (bytes) => bytes.toString('utf8'),
@@ -183,6 +183,6 @@ function rejectAsyncSerde(
   if (loading !== undefined) throw new SchemaNotCachedError(topic, loading)
   throw new StreamsError(
     'SERIALIZATION_FAILED',
-    `the serde for the ${part}s of "${topic}" is async, but state needs one that returns at once. If its schema has an async validation, give the step a serde without it: \`{ ${part}: ... }\``,
+    `the serde for the ${part}s of "${topic}" is async, but state stores require a synchronous serde. If its schema has an async validation, give the step a serde without it: \`{ ${part}: ... }\``,
   )
 }

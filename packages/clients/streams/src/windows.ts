@@ -35,16 +35,16 @@ export class TimeWindows {
    */
   constructor({ sizeMs, advanceMs = sizeMs, graceMs = 0 }: TimeWindowsOptions) {
     if (!(sizeMs > 0)) {
-      throw new StreamsError('INVALID_TOPOLOGY', `the size of a window is ${sizeMs} ms: it must be more than 0`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the window size must be greater than 0, but is ${sizeMs} ms`)
     }
     if (!(advanceMs > 0 && advanceMs <= sizeMs)) {
       throw new StreamsError(
         'INVALID_TOPOLOGY',
-        `windows advance by ${advanceMs} ms: it must be more than 0, and at most their size of ${sizeMs} ms`,
+        `the window advance must be greater than 0 and at most the window size of ${sizeMs} ms, but is ${advanceMs} ms`,
       )
     }
     if (!(graceMs >= 0)) {
-      throw new StreamsError('INVALID_TOPOLOGY', `the window grace period is ${graceMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the window grace period must not be negative, but is ${graceMs} ms`)
     }
     this.sizeMs = sizeMs
     this.advanceMs = advanceMs
@@ -70,7 +70,7 @@ export class UnlimitedWindows extends TimeWindows {
   constructor({ startMs = 0 }: { readonly startMs?: number } = {}) {
     super({ sizeMs: Number.MAX_SAFE_INTEGER })
     if (!(startMs >= 0)) {
-      throw new StreamsError('INVALID_TOPOLOGY', `the start of a window is ${startMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the window start must not be negative, but is ${startMs} ms`)
     }
     this.startMs = startMs
   }
@@ -98,11 +98,11 @@ export class SlidingWindows {
     if (!(timeDifferenceMs >= 0)) {
       throw new StreamsError(
         'INVALID_TOPOLOGY',
-        `the time difference of a window is ${timeDifferenceMs} ms: it must not be negative`,
+        `the window time difference must not be negative, but is ${timeDifferenceMs} ms`,
       )
     }
     if (!(graceMs >= 0)) {
-      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a window is ${graceMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the window grace period must not be negative, but is ${graceMs} ms`)
     }
     this.timeDifferenceMs = timeDifferenceMs
     this.graceMs = graceMs
@@ -127,10 +127,10 @@ export class SessionWindows {
   /** Throws StreamsError if a time is negative. */
   constructor({ gapMs, graceMs = 0 }: SessionWindowsOptions) {
     if (!(gapMs >= 0)) {
-      throw new StreamsError('INVALID_TOPOLOGY', `the gap between sessions is ${gapMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the session inactivity gap must not be negative, but is ${gapMs} ms`)
     }
     if (!(graceMs >= 0)) {
-      throw new StreamsError('INVALID_TOPOLOGY', `the session grace period is ${graceMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the session grace period must not be negative, but is ${graceMs} ms`)
     }
     this.gapMs = gapMs
     this.graceMs = graceMs
@@ -160,7 +160,7 @@ export class JoinWindows {
       throw new StreamsError('INVALID_TOPOLOGY', 'the sum of `beforeMs` and `afterMs` must not be negative')
     }
     if (!(graceMs >= 0)) {
-      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a join is ${graceMs} ms: it must not be negative`)
+      throw new StreamsError('INVALID_TOPOLOGY', `the join grace period must not be negative, but is ${graceMs} ms`)
     }
     this.beforeMs = beforeMs
     this.afterMs = afterMs

@@ -124,7 +124,7 @@ async function textOf({ body }: Response, signal: AbortSignal | undefined): Prom
 }
 
 export function throwTooLong(): never {
-  throw new GatewayError(413, `the gateway has sent more than ${MAX_RESPONSE_CHARS} characters at once`)
+  throw new GatewayError(413, `the gateway's response exceeds ${MAX_RESPONSE_CHARS} characters`)
 }
 
 export async function wrapNetworkError<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
@@ -135,7 +135,7 @@ export async function wrapNetworkError<T>(work: Promise<T>, signal: AbortSignal 
     // A browser does not tell a page whether the gateway has rejected its origin.
     const origin = pageUrl()?.origin
     const corsHint = origin === undefined ? '' : `, and that it was started with --allow-origin ${origin}`
-    throw new GatewayError(0, `the gateway does not respond. Check that it runs at this URL${corsHint}`, error)
+    throw new GatewayError(0, `the gateway is not responding. Check that it is running at this URL${corsHint}`, error)
   }
 }
 

@@ -85,7 +85,7 @@ export async function* follow<R extends RecordPosition>(
 }
 
 function selectionQuery({ from, keys }: EventOptions): NonNullable<Call['query']> {
-  if (keys?.length === 0) throw new RangeError('`keys` is empty. For all keys, leave it out')
+  if (keys?.length === 0) throw new RangeError('`keys` must not be empty. Omit it to receive all keys')
   const start = from instanceof Date ? from.toISOString() : from
   return [['from', start], ...(keys ?? []).map((key) => ['key', key] as const)]
 }

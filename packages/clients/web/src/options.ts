@@ -11,7 +11,7 @@ export function checkOptions<Options extends object>(
   options: Options,
   kinds: OptionKinds<NoInfer<Options>>,
 ): void {
-  if (kindOf(options) !== 'object') throw new TypeError(`${owner} needs an object with options`)
+  if (kindOf(options) !== 'object') throw new TypeError(`${owner} requires an options object`)
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue
     if (!Object.hasOwn(kinds, name)) {

@@ -244,7 +244,7 @@ export class Broker implements MetadataPublisher {
   /** Runs work on the partitions while no image is being applied. Its errors are logged. */
   runBetweenImages(work: () => Promise<void>): void {
     void this.#imageMutex.runExclusive(work).catch((error: unknown) => {
-      this.logger.log('error', 'the log of a replica could not be changed', { error })
+      this.logger.log('error', "failed to update a replica's log", { error })
     })
   }
 

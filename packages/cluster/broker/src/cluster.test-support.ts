@@ -431,7 +431,7 @@ export class TestCluster {
     const reach = async (): Promise<void> => {
       if (!machine.isCutOff) return
       await sleep(clock, 500)
-      throw new NetworkError('the controller does not respond', 'ETIMEDOUT')
+      throw new NetworkError('the controller is not responding', 'ETIMEDOUT')
     }
     return {
       send: async (type, request) => {

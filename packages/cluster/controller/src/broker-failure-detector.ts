@@ -129,7 +129,9 @@ export class BrokerFailureDetector implements MetadataPublisher {
     let refusals = 0
     while (reachableListeners.size > 0 && this.#isMissing(watched)) {
       if (refusals >= REQUIRED_REFUSALS) {
-        logger.log('warn', 'a broker is dead: it has no connection left and its listeners refuse new ones', { id })
+        logger.log('warn', 'detected a broker failure: its connections have closed and its listeners refuse new ones', {
+          id,
+        })
         try {
           await activeController()!.run((shard) => shard.fenceDeadBroker(id, epoch))
           return

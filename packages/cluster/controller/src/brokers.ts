@@ -240,7 +240,7 @@ export class BrokerControl {
     if (this.#state.metadataVersion < UNREGISTER_CONTROLLER_SINCE) {
       throw new ControllerError(
         ErrorCode.UNSUPPORTED_VERSION,
-        'Controllers can be unregistered from metadata.version 4.4-IV2 on.',
+        'Unregistering controllers requires metadata.version 4.4-IV2 or later.',
       )
     }
     if (!this.#state.controllers.has(controllerId)) {
@@ -360,7 +360,7 @@ export class BrokerControl {
     if (!request.features.some((feature) => feature.name === METADATA_VERSION_FEATURE)) {
       throw new ControllerError(
         ErrorCode.UNSUPPORTED_VERSION,
-        `Unable to register because the broker does not name ${METADATA_VERSION_FEATURE}.`,
+        `Unable to register because the broker does not advertise ${METADATA_VERSION_FEATURE}.`,
       )
     }
   }

@@ -36,7 +36,7 @@ export function alterClientQuotas(
     const result = { ...createAlterClientQuotasResponseEntryData(), entity: toEntityData(entity) }
     const change = (): AlterClientQuotasResponseEntryData => {
       // Like in Kafka, the changes of the first entry take effect.
-      if (results.has(id)) throw invalid('The request contains the entity twice. Only its first entry counts.')
+      if (results.has(id)) throw invalid('The request contains the entity twice. Only its first entry is applied.')
       records.push(...changesOf(entity, ops, state))
       return { ...result, errorMessage: null }
     }

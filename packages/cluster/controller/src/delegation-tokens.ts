@@ -71,12 +71,12 @@ export class DelegationTokenControl {
     }
     const renewers = request.renewers.map(({ principalType, principalName }) => `${principalType}:${principalName}`)
     if (renewers.join().length > MAX_RENEWERS_LENGTH) {
-      const message = `the renewers have more than ${MAX_RENEWERS_LENGTH} characters`
+      const message = `the list of renewers exceeds ${MAX_RENEWERS_LENGTH} characters`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
     }
     const requesterTokens = [...this.#state.delegationTokens.values()].filter((one) => one.requester === requester)
     if (requesterTokens.length >= MAX_TOKENS_PER_REQUESTER) {
-      const message = `${requester} has requested ${MAX_TOKENS_PER_REQUESTER} tokens: expire some of them first`
+      const message = `${requester} has reached the limit of ${MAX_TOKENS_PER_REQUESTER} tokens: expire some of them first`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
     }
     const maxTimestamp = now + clampPeriod(maxLifetimeMs, request.maxLifetimeMs)
@@ -172,7 +172,7 @@ export class DelegationTokenControl {
     for (const token of this.#state.delegationTokens.values()) {
       if (this.#settings!.hmacOf(token.tokenId).equals(requested)) return token
     }
-    throw new ControllerError(ErrorCode.DELEGATION_TOKEN_NOT_FOUND, 'there is no such token')
+    throw new ControllerError(ErrorCode.DELEGATION_TOKEN_NOT_FOUND, 'delegation token not found')
   }
 
   #recordOf(token: DelegationToken): MetadataRecord {
@@ -198,5 +198,8 @@ function isExpired({ maxTimestamp, expirationTimestamp }: DelegationToken, now: 
 /** Super users are not exempt from this check. */
 function checkRenewer({ owner, renewers }: DelegationToken, principal: string): void {
   if (principal === owner || renewers.includes(principal)) return
-  throw new ControllerError(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH, 'only the owner and the renewers may do this')
+  throw new ControllerError(
+    ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH,
+    "only the token's owner and renewers may renew or expire it",
+  )
 }

@@ -135,7 +135,7 @@ function validateResource(
     default:
       return (
         validateLoggerName(name, node) ??
-        (node.logLevels === undefined ? invalidRequest('The log levels of this node are not served.') : null)
+        (node.logLevels === undefined ? invalidRequest('This node does not expose its log levels.') : null)
       )
   }
 }

@@ -73,7 +73,7 @@ export class RemoteController implements ActiveController {
       if (errorCode !== ErrorCode.NONE || responseData === null) {
         throw new ControllerError(
           errorCode,
-          `the controller refused a forwarded ${type.name}: ${errorInfo(errorCode).name}`,
+          `the controller rejected a forwarded ${type.name}: ${errorInfo(errorCode).name}`,
         )
       }
       return unpackResponse(type, responseData, client.apiVersion)
@@ -117,7 +117,7 @@ export class RemoteController implements ActiveController {
           throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, error.message)
         }
         if (!(error instanceof NetworkError)) throw error
-        logger.log('debug', 'a controller cannot be reached', { controller: connection?.nodeId, error: error.message })
+        logger.log('debug', 'cannot reach a controller', { controller: connection?.nodeId, error: error.message })
       }
       // Another request may have closed this connection already.
       if (this.#connection === connection) this.#disconnect()

@@ -118,7 +118,7 @@ export class TopicControl {
   #protectRemoteMetadataTopic(): void {
     for (const name of this.#state.topicIds.keys()) {
       if (!isFlagSet(this.#state.configs(ConfigResourceType.TOPIC, name), 'remote.storage.enable')) continue
-      const message = `${REMOTE_LOG_METADATA_TOPIC} cannot be deleted or get partitions while a topic has tiered storage.`
+      const message = `${REMOTE_LOG_METADATA_TOPIC} cannot be deleted or expanded while any topic uses tiered storage.`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
     }
   }

@@ -169,7 +169,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     this.shares.onTopicsDeleted(topics.deletedTopicIds)
     // Do not wait for this: a log that cannot commit now must not delay the next image.
     this.onTopicsDeleted(names).catch((error: unknown) => {
-      this.#logger.log('error', 'offsets of deleted topics could not be deleted; they stay until they expire', {
+      this.#logger.log('error', 'failed to delete the offsets of deleted topics; they will remain until they expire', {
         error,
       })
     })
@@ -195,7 +195,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     const written: readonly Result<void>[] = await Promise.all([first, ...others])
     const failed = written.find((result) => 'error' in result)
     if (failed === undefined) return
-    this.#logger.log('warn', 'offsets of deleted topics could not be deleted; they stay until they expire', {
+    this.#logger.log('warn', 'failed to delete the offsets of deleted topics; they will remain until they expire', {
       partition,
       error: failed.error,
     })

@@ -64,7 +64,7 @@ export class ShardHosts<R, S extends Shard<R>> {
     })
     const loading = runtime.load().catch((error: unknown) => {
       const message = error instanceof Error ? error.message : String(error)
-      logger.log('error', 'the partition cannot be loaded; its clients get NOT_COORDINATOR', {
+      logger.log('error', 'failed to load a coordinator partition; its clients will receive NOT_COORDINATOR', {
         partition,
         error: message,
       })

@@ -103,7 +103,7 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
     if (topics === null || topics.deletedTopicIds.size === 0) return
     for (const partition of this.#hosts.partitions()) {
       this.#deleteTopicState(partition, topics.deletedTopicIds).catch((error: unknown) => {
-        this.#options.logger.log('error', 'the state of share groups for deleted topics could not be deleted', {
+        this.#options.logger.log('error', 'failed to delete share group state for deleted topics', {
           error,
         })
       })

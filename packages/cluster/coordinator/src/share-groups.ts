@@ -82,7 +82,7 @@ export class ShareGroups {
       // The member does not wait for this. It gets the partitions with one of its next heartbeats.
       this.#whileInitializing(groupId, () => this.#initialize(groupId, uninitialized, groupEpoch)).catch(
         (error: unknown) => {
-          this.#options.logger.log('error', 'a share group cannot read new partitions', { groupId, error })
+          this.#options.logger.log('error', 'failed to initialize new partitions for a share group', { groupId, error })
         },
       )
     }
@@ -205,7 +205,9 @@ export class ShareGroups {
       const done = Promise.resolve(hosts.whenLoaded(partition)).then(() =>
         hosts.write(partition, (shard) => shard.shares.topicsDeleted(topicIds)),
       )
-      done.catch((error: unknown) => logger.log('error', 'share groups could not forget deleted topics', { error }))
+      done.catch((error: unknown) =>
+        logger.log('error', 'failed to remove deleted topics from share groups', { error }),
+      )
     }
   }
 
@@ -263,7 +265,7 @@ export class ShareGroups {
     const failed = [...outcomes.values()].find(({ errorCode }) => errorCode !== ErrorCode.NONE)
     if (failed !== undefined) {
       const fields = { groupId, error: errorInfo(failed.errorCode).name }
-      logger.log('warn', 'the share coordinator did not accept partitions of a share group; trying again', fields)
+      logger.log('warn', "the share coordinator failed to initialize a share group's partitions; retrying", fields)
     }
     const done = partitions.filter((key) => outcomes.get(key)!.errorCode === ErrorCode.NONE)
     if (done.length === 0) return outcomes

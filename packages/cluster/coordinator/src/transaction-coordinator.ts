@@ -287,7 +287,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     delivery.catch((error: unknown) => {
       this.#options.logger.log(
         'error',
-        'a transaction could not be completed; consumers with read_committed cannot read further until this broker restarts',
+        'failed to complete a transaction; read_committed consumers are blocked until this broker restarts',
         {
           transactionalId,
           error,

@@ -16,7 +16,7 @@ export function amplificationOf(
   { requestedNames }: Pick<AnyHandler, 'requestedNames'>,
 ): string | null {
   if (reader.longestStringBytes > ORDINARY_NAME_LENGTH && repeatedNameBytes(request, 0) > MAX_REPEATED_NAME_BYTES) {
-    return `the request applies names of more than ${ORDINARY_NAME_LENGTH} characters to too many entries`
+    return `the request repeats names longer than ${ORDINARY_NAME_LENGTH} characters across too many entries`
   }
   const names = requestedNames?.(request)
   if (names === undefined || names.length - new Set(names).size <= MAX_DUPLICATE_NAMES) return null

@@ -319,14 +319,17 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   #handleUnexpectedError(route: ApiRoute<Services>, frame: Frame, error: unknown, call: ActiveCall | null): void {
     const { connection } = frame
     route.errors.of(ErrorCode.UNKNOWN_SERVER_ERROR).mark(1)
-    this.#options.logger.log('error', 'a request failed with an unexpected error; its connection is closed', {
+    this.#options.logger.log('error', 'a request failed with an unexpected error; closing its connection', {
       api: route.name,
       version: frame.apiVersion,
       client: connection.context.clientHost,
       error,
     })
     call?.release()
-    connection.close({ kind: 'refused', detail: `${route.name} v${frame.apiVersion} failed; the log says why` })
+    connection.close({
+      kind: 'refused',
+      detail: `${route.name} v${frame.apiVersion} failed; see the server log for details`,
+    })
     if (frame.response === null) frame.respond(null)
   }
 

@@ -213,7 +213,7 @@ export class LogCore {
     if (this.#state === 'online' && !isNoSpace(error)) this.failDirectory(error)
   }
 
-  reportDamage(problem: string, message = 'a batch on the disk is damaged'): void {
+  reportDamage(problem: string, message = 'found a corrupt batch on disk'): void {
     if (this.#damage !== null) return
     this.#damage = problem
     this.world.logger.log('error', message, { log: this.partitionLabel, dir: this.dir, problem })

@@ -124,8 +124,8 @@ export class PartitionLog {
       await world.disk.syncDir(parentOf(dir))
       return loaded.segments.at(-1)!
     })
-    const remedy = 'free space on the disk; then the partition accepts records without a restart'
-    world.logger.log('error', 'the disk is full, the files of a new partition cannot be created', {
+    const remedy = 'free disk space; the partition will then accept records without a restart'
+    world.logger.log('error', 'failed to create the files of a new partition: the disk is full', {
       log: `${topic}-${partition}`,
       dir,
       remedy,

@@ -159,7 +159,7 @@ export class MetadataLoader {
       const newest = metadataVersions.at(-1)!
       if (entry.record.featureLevel > newest.level) {
         throw new Error(
-          `the metadata log has metadata.version ${entry.record.featureLevel} at offset ${offset}; this release knows levels up to ${newest.level} (${newest.name}): start a newer release`,
+          `the metadata log has metadata.version ${entry.record.featureLevel} at offset ${offset}; this release supports levels up to ${newest.level} (${newest.name}): start a newer release`,
         )
       }
     }
@@ -202,7 +202,7 @@ export class MetadataLoader {
       run()
     } catch (error) {
       this.#failure = error as Error
-      this.#logger.log('error', 'the metadata log cannot be loaded', { error: this.#failure.message })
+      this.#logger.log('error', 'failed to load the metadata log', { error: this.#failure.message })
       throw error
     }
   }

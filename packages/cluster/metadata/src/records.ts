@@ -16,7 +16,7 @@ export const MINIMUM_METADATA_VERSION = 7
 /** Looks up a metadata.version by level. Throws if the level is unknown. */
 export function requireMetadataVersion(level: number): MetadataVersion {
   const row = metadataVersions.find((version) => version.level === level)
-  if (row === undefined) throw new Error(`metadata.version ${level} is not known`)
+  if (row === undefined) throw new Error(`unknown metadata.version ${level}`)
   return row
 }
 

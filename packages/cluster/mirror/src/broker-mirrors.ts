@@ -60,7 +60,7 @@ export class BrokerMirrors {
       return STATUS_POLL_INTERVAL_MS
     } catch (error) {
       const level = ++this.#failures % 20 === 0 && !this.#isClosed ? 'warn' : 'debug'
-      this.#world.logger.log(level, 'the status of the mirrors cannot be read; trying again', { error })
+      this.#world.logger.log(level, 'failed to read the mirror status topic; retrying', { error })
       return RETRY_BACKOFF_MS
     }
   }

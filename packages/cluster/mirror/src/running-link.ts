@@ -142,7 +142,7 @@ export class RunningLink {
         await this.#status.write(brokerReportKey(this.#link.id, broker.id), report)
         this.#lastReport = { summary, atMs: broker.clock.monotonic() }
       } catch (error) {
-        logger.log('debug', 'the status of a mirror was not written; trying again', { mirror: this.name, error })
+        logger.log('debug', "failed to write a mirror's status; retrying", { mirror: this.name, error })
       }
     }
     if (partitions.length === 0) return REPORT_INTERVAL_MS

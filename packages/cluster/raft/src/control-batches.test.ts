@@ -8,7 +8,7 @@ it('refuses a metadata batch with a flipped bit', () => {
   const bytes = builder.build()
   expect([...verifiedBatchPositions(bytes, 'metadata log')]).toEqual([0])
   bytes.write('leader 3', bytes.indexOf('leader 2'))
-  expect(() => [...verifiedBatchPositions(bytes, 'metadata log')]).toThrow('metadata log: wrong CRC')
+  expect(() => [...verifiedBatchPositions(bytes, 'metadata log')]).toThrow('metadata log: CRC')
   // A follower compares only headers with its leader, and must not stall on a batch that it has already applied.
   expect([...batchPositions(bytes, 'metadata log')]).toEqual([0])
 })

@@ -106,7 +106,9 @@ export function readControlBatch(state: ControlState, buffer: Buffer, position: 
   if (error !== null) throw new DamagedMetadataError(`${source}: control batch: ${error}`)
   for (const { key, value, offset } of records) {
     const type = readControlRecordType(key)
-    if (type === null || value === null) throw new DamagedMetadataError(`${source}: control record ${offset} is none`)
+    if (type === null || value === null) {
+      throw new DamagedMetadataError(`${source}: invalid control record at offset ${offset}`)
+    }
     if (type === ControlRecordType.SNAPSHOT_HEADER) {
       state.header = decodeMessage(SnapshotHeaderRecordType, value, CONTROL_RECORD_VERSION)
     } else if (type === ControlRecordType.SNAPSHOT_FOOTER) {
@@ -137,7 +139,7 @@ export function* batchPositions(buffer: Buffer, source: string): Generator<numbe
 export function* verifiedBatchPositions(buffer: Buffer, source: string): Generator<number> {
   for (const at of batchPositions(buffer, source)) {
     if (!isCrcValid(buffer, at, batchSizeInBytes(buffer, at))) {
-      throw new DamagedMetadataError(`${source}: wrong CRC in the batch at offset ${batchBaseOffset(buffer, at)}`)
+      throw new DamagedMetadataError(`${source}: CRC mismatch in the batch at offset ${batchBaseOffset(buffer, at)}`)
     }
     yield at
   }

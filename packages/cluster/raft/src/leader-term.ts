@@ -55,7 +55,7 @@ export class LeaderTerm implements ReplicatedLog<MetadataRecord> {
     if (batch.length > MAX_BATCH_BYTES) {
       throw new AppendError(
         ErrorCode.RECORD_LIST_TOO_LARGE,
-        `one change needs ${records.length} metadata records with ${batch.length} bytes, but the limit is ${MAX_BATCH_BYTES}. Split the request into smaller ones`,
+        `one change requires ${records.length} metadata records with ${batch.length} bytes, but the limit is ${MAX_BATCH_BYTES}. Split the request into smaller ones`,
       )
     }
     return this.#log.append(batch)

@@ -77,7 +77,7 @@ export async function scanVoters(
   let bytes = 0
   for (let offset = Math.max(fromOffset, log.logStartOffset); offset < log.endOffset; ) {
     const result = await log.read(offset, READ_BYTES)
-    if (result.sizeInBytes === 0) throw new DamagedMetadataError(`${dir}: there is no batch at offset ${offset}`)
+    if (result.sizeInBytes === 0) throw new DamagedMetadataError(`${dir}: no batch found at offset ${offset}`)
     for (const chunk of result.chunks) {
       for (const at of verifiedBatchPositions(chunk, dir)) {
         if (isControlBatch(chunk, at)) voters.read(chunk, at, dir)

@@ -78,7 +78,7 @@ export class LogSnapshots {
     const snapshot = state()
     this.#writing = this.write(snapshot)
       .catch((error: unknown) => {
-        this.#logger.log('error', 'a metadata snapshot was not written', { error: (error as Error).message })
+        this.#logger.log('error', 'failed to write a metadata snapshot', { error: (error as Error).message })
         return false
       })
       .finally(() => {

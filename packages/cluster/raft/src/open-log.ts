@@ -49,7 +49,7 @@ export async function openStoredLog(options: StoredLogOptions): Promise<Recovere
     }
     const aside = await setAside(disk, clock, dir, { keep: [QUORUM_STATE_FILE] })
     const message =
-      'the metadata log is damaged. This node replicates it again, and does not vote until then. The other controllers must have a majority without it'
+      'the metadata log is damaged. This node will replicate it again, and will not vote until then. The other controllers must have a majority without it'
     options.world.logger.child('raft').log('error', message, { problem: error.message, aside })
     return await openRecords(options, dir)
   })

@@ -63,7 +63,7 @@ function parseObject(text: string, path: string): Record<string, unknown> {
     const value: unknown = JSON.parse(text)
     if (typeof value === 'object' && value !== null) return { ...value }
   } catch (error) {
-    throw new DamagedMetadataError(`${path} is not JSON`, { cause: error })
+    throw new DamagedMetadataError(`${path} is not valid JSON`, { cause: error })
   }
   throw new DamagedMetadataError(`${path} is not a JSON object`)
 }

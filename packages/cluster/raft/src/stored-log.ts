@@ -179,7 +179,7 @@ export class StoredLog {
     if (this.#closed) throw new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the metadata log is closed')
     const result = appendBatches(this.#log, batches)
     if (result.errorCode !== ErrorCode.NONE) {
-      throw new AppendError(result.errorCode, result.errorMessage ?? 'the metadata log refused the records')
+      throw new AppendError(result.errorCode, result.errorMessage ?? 'the metadata log rejected the records')
     }
     const previousEnd = this.#endOffset
     this.#endOffset = result.lastOffset + 1
@@ -274,7 +274,7 @@ export class StoredLog {
     for (let offset = Math.max(fromOffset, this.startOffset); offset < to; ) {
       const batches = await readBatches(this.#log, offset, to)
       if (batches.length === 0) {
-        throw new DamagedMetadataError(`metadata log: there is no batch at offset ${offset}, but ${to} is committed`)
+        throw new DamagedMetadataError(`metadata log: no batch found at offset ${offset}, but ${to} is committed`)
       }
       yield* batches
       offset = batches.at(-1)!.lastOffset + 1

@@ -86,7 +86,7 @@ export class KafkaNode {
   static async start(options: KafkaNodeOptions): Promise<KafkaNode> {
     // Plain JavaScript callers get no compile-time check.
     if ((options as Partial<KafkaNodeOptions>).recordRules == null) {
-      throw new TypeError('KafkaNode.start needs the option `recordRules`: pass `schemaRules`')
+      throw new TypeError('KafkaNode.start requires the option `recordRules`: pass `schemaRules`')
     }
     const { config, world } = options
     const settings = nodeSettingsOf(config)
@@ -95,7 +95,7 @@ export class KafkaNode {
     const remoteStorage = config.isBroker ? remoteStorageOf(config) : null
     if (remoteStorage?.url === null && world.objectStore === undefined) {
       throw new ConfigError(
-        'remote.log.storage.system.enable=true needs a store, such as ottla.remote.storage=s3://bucket/prefix',
+        'remote.log.storage.system.enable=true requires a store, such as ottla.remote.storage=s3://bucket/prefix',
       )
     }
     const { logger } = world

@@ -291,7 +291,7 @@ export class Runtime<R, S extends Shard<R>> {
     this.write((_shard, now) => operation(now), key).catch((error: unknown) => {
       if (this.#state !== 'active' || this.#timers.has(key)) return
       const { message } = asError(error)
-      this.#logger.log('warn', 'a timer failed and runs again', { key, retryMs: TIMER_RETRY_MS, error: message })
+      this.#logger.log('warn', 'a timer operation failed; retrying', { key, retryMs: TIMER_RETRY_MS, error: message })
       this.#timers.schedule(key, TIMER_RETRY_MS, operation)
     })
   }
@@ -306,7 +306,7 @@ export class Runtime<R, S extends Shard<R>> {
     if (this.#state === 'failed' || this.#state === 'closed') return
     this.#logger.log('error', 'shard failed', { error: stackOf(problem) })
     this.#state = 'failed'
-    this.#stop(new AppendError(this.#options.errorCodes.closed, 'the shard has failed', { cause: problem }))
+    this.#stop(new AppendError(this.#options.errorCodes.closed, 'the shard failed', { cause: problem }))
   }
 
   #stop(error: Error): void {
@@ -327,7 +327,7 @@ export class Runtime<R, S extends Shard<R>> {
     if (this.#log.ended !== null) return new AppendError(closed, this.#log.ended.message)
     if (this.#state === 'active') return null
     if (this.#state === 'initial' || this.#state === 'loading') return new AppendError(loading, 'the shard is loading')
-    return new AppendError(closed, 'the shard is not served here')
+    return new AppendError(closed, 'the shard is not hosted on this node')
   }
 }
 

@@ -193,8 +193,12 @@ export class BoundedDisk implements Disk {
     const { clock, logger } = this.#options
     if (clock.monotonic() - this.#warnedAt < WARNING_INTERVAL_MS) return
     this.#warnedAt = clock.monotonic()
-    const remedy = 'allow the process more open files: `ulimit -n`, or LimitNOFILE of its systemd unit'
-    logger.log('warn', 'out of file descriptors: work on files waits until some are free', { code, path, remedy })
+    const remedy = 'raise the open file limit with `ulimit -n`, or with LimitNOFILE in its systemd unit'
+    logger.log('warn', 'out of file descriptors: file operations are delayed until some are released', {
+      code,
+      path,
+      remedy,
+    })
   }
 }
 

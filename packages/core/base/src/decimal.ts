@@ -35,7 +35,7 @@ export class Decimal {
     const text = String(value)
     if (text.length > MAX_DIGITS) throw tooManyDigits()
     const [, whole, fraction = '', exponent = '0'] = DECIMAL_PATTERN.exec(text) ?? []
-    if (whole === undefined) throw new RangeError(`${JSON.stringify(text.slice(0, 80))} is not a decimal`)
+    if (whole === undefined) throw new RangeError(`${JSON.stringify(text.slice(0, 80))} is not a valid decimal`)
     return new Decimal(BigInt(whole + fraction), fraction.length - Number(exponent))
   }
 

@@ -90,7 +90,7 @@ export function stringifyJson(value: unknown): string {
     if (typeof field === 'bigint') return jsonNumber(String(field))
     if (typeof field !== 'number' || Number.isFinite(field)) return field
     throw new RangeError(
-      `${name === '' ? 'the value' : `"${name}"`} is ${field}, but JSON has no such number. Use null`,
+      `${name === '' ? 'the value' : `"${name}"`} is ${field}, which JSON cannot represent. Use null`,
     )
   })
 }

@@ -73,6 +73,9 @@ export class ObjectStoreError extends Error {
 export function checkObjectKey(key: string): void {
   const isBad = (part: string): boolean => part === '' || part === '.' || part === '..' || part.includes('\0')
   if (key.split('/').some(isBad)) {
-    throw new ObjectStoreError('refused', `${JSON.stringify(key)} is not a valid key: a part is empty, "." or ".."`)
+    throw new ObjectStoreError(
+      'refused',
+      `${JSON.stringify(key)} is not a valid key: a path segment is empty, "." or ".."`,
+    )
   }
 }

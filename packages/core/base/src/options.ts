@@ -65,7 +65,7 @@ export const option: RuleBuilders = {
  * such as "the producer". An option whose value is undefined counts as absent.
  */
 export function optionsProblem(owner: string, options: unknown, rules: Rules): string | null {
-  if (!option.object.accepts(options)) return `${owner} needs an object with options, but received ${kindOf(options)}`
+  if (!option.object.accepts(options)) return `${owner} requires an options object, but received ${kindOf(options)}`
   const given = options as Readonly<Record<string, unknown>>
   for (const name of propertyNames(given)) {
     if (Object.hasOwn(rules, name) || given[name] === undefined) continue

@@ -51,7 +51,7 @@ export class Pattern {
   static ofConfig(source: string, options?: PatternOptions): Pattern {
     const pattern = new Pattern(source, options)
     if ([...source.matchAll(TOKEN)].some(([token]) => token.startsWith('[') && token.includes('&&'))) {
-      throw new PatternError('RE2 has no intersection of character classes (&&)')
+      throw new PatternError('RE2 does not support the intersection of character classes (&&)')
     }
     return pattern
   }

@@ -17,11 +17,11 @@ it.each([
 })
 
 it.each([
-  ['retention.ms', '1GiB', 'retention.ms: "1GiB" is not a duration'],
-  ['retention.ms', '1M', 'not a duration'],
-  ['retention.ms', '1h30', 'not a duration'],
-  ['retention.ms', '99999999999w', 'not a duration'],
-  ['retention.bytes', '7d', 'not a size'],
+  ['retention.ms', '1GiB', 'retention.ms: invalid duration "1GiB"'],
+  ['retention.ms', '1M', 'invalid duration'],
+  ['retention.ms', '1h30', 'invalid duration'],
+  ['retention.ms', '99999999999w', 'invalid duration'],
+  ['retention.bytes', '7d', 'invalid size'],
   ['log.retention.hours', '90m', 'not a whole number of hours'],
 ])('refuses %s=%s', (key, text, message) => {
   expect(() => configValueOf(key, text)).toThrow(message)

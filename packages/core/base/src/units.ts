@@ -28,14 +28,14 @@ const MAX_INPUT_LENGTH = 64
 export function parseDuration(text: string): number {
   // `1M` may mean a month.
   const ms = /\d\s*M(?![a-z])/.test(text) ? null : parseQuantity(text, DURATION_UNITS)
-  if (ms === null) throw new RangeError(`"${text}" is not a duration. Write for example 30s, 15m, 1h30m or 2d`)
+  if (ms === null) throw new RangeError(`invalid duration "${text}". Examples: 30s, 15m, 1h30m, 2d`)
   return ms
 }
 
 /** Converts `500KB` (powers of 1000) or `1.5 GiB` (powers of 1024) to bytes. Throws RangeError. */
 export function parseSize(text: string): number {
   const bytes = parseQuantity(text, SIZE_UNITS)
-  if (bytes === null) throw new RangeError(`"${text}" is not a size. Write for example 500KB, 10MiB or 1GiB`)
+  if (bytes === null) throw new RangeError(`invalid size "${text}". Examples: 500KB, 10MiB, 1GiB`)
   return bytes
 }
 

@@ -60,7 +60,7 @@ it('responds to HEAD with the length and no body, also without a host', async ()
 it('limits bodies with and without a length', async () => {
   const chunked = (body: string): RequestInit => ({ method: 'POST', body: new Blob([body]).stream(), duplex: 'half' })
   expect(await call('/size', chunked('x'.repeat(10)))).toEqual([200, '10'])
-  expect(await call('/size', chunked('x'.repeat(11)))).toEqual([413, 'the request has more than 10 bytes'])
+  expect(await call('/size', chunked('x'.repeat(11)))).toEqual([413, 'the request body exceeds 10 bytes'])
   expect((await call('/size', { method: 'POST', body: 'x'.repeat(11) }))[0]).toBe(413)
 })
 
@@ -77,8 +77,8 @@ it('refuses a body that is cut off while it is read, or before', async () => {
   const exchange = exchangeOf(new PassThrough())
   const reading = readBody(exchange)
   exchange.incoming.destroy()
-  await expect(reading).rejects.toThrow('the body of the request is incomplete')
-  await expect(readBody(exchange)).rejects.toThrow('the body of the request is incomplete')
+  await expect(reading).rejects.toThrow('the request body is incomplete')
+  await expect(readBody(exchange)).rejects.toThrow('the request body is incomplete')
 })
 
 it('closes the connection of a body that arrives too slowly', async () => {
@@ -96,7 +96,7 @@ it('leaves the global Request and Response alone', () => {
 it.each([
   [null, 'the body must be a JSON object'],
   [[], 'the body must be a JSON object'],
-  [{}, '`users` must be there'],
+  [{}, '`users` is required'],
   [{ users: null }, '`users` must be an array'],
   [{ users: [{ role: 'secret' }] }, '`users.0.role` must be one of reader, writer'],
 ])('names the wrong field of %j', (body, message) => {

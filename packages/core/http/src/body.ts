@@ -49,7 +49,7 @@ export async function readBody({ incoming, outgoing }: Exchange, limits: BodyLim
     }
   }
   // An aborted body must not pass for an empty one, which can mean "delete all records".
-  const onClose = (): void => reject(new HttpError(400, 'the body of the request is incomplete'))
+  const onClose = (): void => reject(new HttpError(400, 'the request body is incomplete'))
   const onEnd = (): void => {
     // `close` follows before the `finally` below runs, and creating its error would be costly.
     incoming.off('close', onClose)
@@ -71,7 +71,7 @@ export async function readBody({ incoming, outgoing }: Exchange, limits: BodyLim
 }
 
 export function bodyTooLarge(maxBytes: number): HttpError {
-  return new HttpError(413, `the request has more than ${maxBytes} bytes`)
+  return new HttpError(413, `the request body exceeds ${maxBytes} bytes`)
 }
 
 /** Returns `bytes`, or throws HttpError 413. `readBody` includes this check. */
@@ -92,14 +92,14 @@ export function requireJsonType({ incoming }: Exchange): void {
  * HttpError 400 or 413.
  */
 export function parseJsonBody(body: Buffer | string, numbers: 'double' | 'exact' = 'double'): unknown {
-  const invalid = (detail: string): HttpError => new HttpError(400, `the body of the request ${detail}`, 'INVALID_JSON')
-  if (typeof body !== 'string' && !isUtf8(body)) throw invalid('is not JSON, because it is not UTF-8')
+  const invalid = (detail: string): HttpError => new HttpError(400, `the request body ${detail}`, 'INVALID_JSON')
+  if (typeof body !== 'string' && !isUtf8(body)) throw invalid('is not valid JSON, because it is not valid UTF-8')
   const text = body.toString() || '{}'
   let value: unknown
   try {
     value = numbers === 'exact' ? parseJson(text) : JSON.parse(text)
   } catch (error) {
-    throw invalid(error instanceof RangeError ? `is invalid: ${error.message}` : 'is not JSON')
+    throw invalid(error instanceof RangeError ? `is invalid: ${error.message}` : 'is not valid JSON')
   }
   if (numbers === 'exact' && mayLoseDigits(text) && sumOfScales(value) > MAX_NUMBER_EXPANSION * body.length + 4096) {
     throw new HttpError(413, 'the request contains numbers whose exponents are too large. Send them as strings')

@@ -163,7 +163,7 @@ function transmit(sent: ClientRequest, { body, signal }: ForwardedRequest): Prom
 
 function validateResponse(response: IncomingMessage): UpstreamResponse {
   const { statusCode: status = 0 } = response
-  if (status < 200 || status > 599) throw new Error(`the status is ${status}`)
+  if (status < 200 || status > 599) throw new Error(`unexpected status ${status}`)
   checkTransferCoding(response.headers)
   const headers = endToEnd(response.headers)
   const length = response.headers['content-length']

@@ -44,7 +44,7 @@ export class Quota {
     }
     const ofPrincipal = this.#byPrincipal.get(principal) ?? 0
     const isOverShare = principal !== '' && ofPrincipal + amount > perPrincipal
-    if (isOverShare && ofPrincipal > 0) return exceeded(429, 'user', ofPrincipal, 'End some, or use more servers')
+    if (isOverShare && ofPrincipal > 0) return exceeded(429, 'user', ofPrincipal, 'Close some, or add more servers')
     if (!isOverShare && amount <= free) return null
     return exceeded(exhaustedStatus, 'server', this.#total, 'Try again later, or use another server')
   }

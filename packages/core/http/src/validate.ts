@@ -20,7 +20,7 @@ export const anyObject: v.GenericSchema<unknown, Readonly<Record<string, unknown
 export function jsonObject<const E extends v.ObjectEntries>(
   entries: E,
 ): v.GenericSchema<unknown, v.InferOutput<v.ObjectSchema<E, undefined>>> {
-  return v.pipe(anyObject as v.GenericSchema, v.object(entries, 'must be there') as v.GenericSchema) as never
+  return v.pipe(anyObject as v.GenericSchema, v.object(entries, 'is required') as v.GenericSchema) as never
 }
 
 /**

@@ -226,5 +226,7 @@ export async function readConfigFile(path: string): Promise<string> {
 export async function readConfigBytes(path: string): Promise<Buffer> {
   const stats = await stat(path)
   if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return await readFile(path)
-  throw Object.assign(new Error(`${path} is not a regular file of at most 1 MiB`), { code: 'not a small file' })
+  throw Object.assign(new Error(`${path} is not a regular file of at most 1 MiB`), {
+    code: 'not a regular file within the size limit',
+  })
 }

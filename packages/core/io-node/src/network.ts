@@ -151,7 +151,7 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
   }
   // In TLS 1.2, a missing client certificate is reported only as a generic handshake failure.
   if (/_ALERT_(HANDSHAKE_FAILURE|BAD_CERTIFICATE)$/.test(code)) {
-    const message = `TLS with ${formatAddress(address)}: the other side refuses the connection. It may want a client certificate`
+    const message = `TLS with ${formatAddress(address)}: the peer rejected the connection. It may require a client certificate`
     return new NetworkError(message, CERTIFICATE_REQUIRED_CODE, error)
   }
   // System errors, and failures of an overloaded or restarting peer.

@@ -111,7 +111,7 @@ export class NodeTransport implements Transport {
   #attachListeners(): void {
     this.#socket.on('error', (error: NodeJS.ErrnoException) => {
       const code = error.code ?? 'EUNKNOWN'
-      const message = code === CERTIFICATE_REQUIRED_CODE ? 'the other side wants a client certificate' : error.message
+      const message = code === CERTIFICATE_REQUIRED_CODE ? 'the peer requires a client certificate' : error.message
       this.#error ??= new NetworkError(message, code, error)
     })
     this.#socket.on('close', () => {

@@ -77,7 +77,7 @@ class BucketClient implements ObjectStore {
       key,
       () => !(options.ifAbsent && objects.has(key)) && objects.set(key, bytes),
     )
-    if (!stored) throw new ObjectStoreError('exists', `${this.url}/${key} exists already`)
+    if (!stored) throw new ObjectStoreError('exists', `${this.url}/${key} already exists`)
   }
 
   async get(key: string, range?: ByteRange): Promise<Buffer> {
@@ -111,7 +111,7 @@ class BucketClient implements ObjectStore {
   async #call<T>(operation: BucketOperation, key: string, effect: () => T): Promise<T> {
     const failure = (reason: string): Error =>
       new ObjectStoreError('unavailable', `${operation} of ${this.url}/${key} failed: ${reason}`)
-    if (this.#closed) throw failure('the store is closed')
+    if (this.#closed) throw failure('the object store is closed')
     this.#bucket.calls[operation]++
     const fault = this.#bucket.fault(operation, key)
     await this.#delay()

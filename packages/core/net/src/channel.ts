@@ -264,7 +264,7 @@ export class Channel {
     if (errorCode === 0 || !this.#disconnectIfIdle(connection) || errorCode === this.#loggedErrorCode) return
     this.#loggedErrorCode = errorCode
     const error = errorInfo(errorCode).name
-    this.#log('info', 'connecting again, because this address may have led to the wrong node', { error })
+    this.#log('info', 'reconnecting, because this address may have resolved to the wrong node', { error })
   }
 
   /** Closes a connection that may lead to the wrong node. Returns false if other requests still need it. */
@@ -289,7 +289,7 @@ export class Channel {
       const name = type.name.replace(/Request$/, '')
       // This may be the wrong kind of listener. Disconnect, unless queued requests still need the connection.
       if (this.#queue.length === 0) this.#disconnectIfIdle(connection)
-      throw new UnsupportedRequestError(`${this.#hostPort} serves no version of ${name} that this client can use`)
+      throw new UnsupportedRequestError(`${this.#hostPort} supports no version of ${name} that this client can use`)
     }
     return [version, typeof body === 'function' ? (body as (version: number) => Q)(version) : body]
   }
@@ -388,7 +388,7 @@ export class Channel {
     } catch (error) {
       // A token may have expired on its way, or the principal may have changed. A new connection shows whether the
       // failure is permanent.
-      this.#log('debug', 'reauthentication has failed; reconnecting', { reason: (error as Error).message })
+      this.#log('debug', 'reauthentication failed; reconnecting', { reason: (error as Error).message })
       this.#connection = null
       connection.close()
     }
@@ -400,7 +400,7 @@ export class Channel {
     const { clock, random, reconnectBackoffMs = 50, reconnectBackoffMaxMs = 1000 } = this.#options
     const retries = this.#failures++
     if (this.#failures === 1 && !this.#closed) {
-      this.#log('warn', 'a node cannot be reached; trying again', { reason: error.message })
+      this.#log('warn', 'cannot reach a node; retrying', { reason: error.message })
     }
     this.#lastError = error
     if (!this.#closed) this.#options.onEvent?.('failed', error)

@@ -110,7 +110,7 @@ it('a client must authenticate in time, however active it is', async () => {
     await server.clock.runFor(5000)
   }
   expect([alice.closed, eve.closed]).toEqual([false, true])
-  expect(server.lastDetail()).toContain('not authenticated in time')
+  expect(server.lastDetail()).toContain('not authenticate in time')
 })
 
 it('the length of a frame that is too large before the authentication closes the connection', async () => {

@@ -264,7 +264,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     const correlationId = frame.readInt32BE(0)
     const request = this.#inFlightRequests.shift()
     if (request === undefined || request.correlationId !== correlationId) {
-      const error = this.#malformedResponseError(`got a response to request ${correlationId}, but expected another one`)
+      const error = this.#malformedResponseError(`received a response with unexpected correlation id ${correlationId}`)
       request?.fail(error)
       this.#fail(error, null)
       return
@@ -436,13 +436,13 @@ export function closedLocallyError(): NetworkError {
 /** Recognizes servers that do not speak Kafka's protocol by the first bytes of their response. */
 function describeInvalidLength(length: number): string {
   const first = length >>> 24
-  if (first === TLS_ALERT || first === TLS_HANDSHAKE) return 'the other side speaks TLS, and this connection does not'
-  if (length === HTTP_MAGIC) return 'the other side speaks HTTP, not the Kafka protocol'
-  return `the length of the response is impossible (${length})`
+  if (first === TLS_ALERT || first === TLS_HANDSHAKE) return 'the peer uses TLS, but this connection does not'
+  if (length === HTTP_MAGIC) return 'the peer speaks HTTP, not the Kafka protocol'
+  return `invalid response length (${length})`
 }
 
 function responseTooLargeError(length: number): NetworkError {
-  return new NetworkError(`the response has ${length} bytes, which is more than allowed`, 'EMSGSIZE')
+  return new NetworkError(`the response of ${length} bytes exceeds the size limit`, 'EMSGSIZE')
 }
 
 const TLS_ALERT = 0x15

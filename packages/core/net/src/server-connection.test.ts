@@ -357,7 +357,7 @@ describe('bad input', () => {
   it('a frame that is too long for its API closes the connection after its first 8 bytes', async () => {
     const { server, closed } = await sent(Buffer.concat([length(2_000_000), Buffer.from([0, METADATA, 0, 0])]))
     expect(closed).toBe(true)
-    expect(server.lastDetail()).toContain('where 1048576 are allowed')
+    expect(server.lastDetail()).toContain('which exceeds the limit of 1048576')
   })
 
   it('a frame that arrives too slowly is refused at its deadline, and uses memory only for its arrived bytes', async () => {
@@ -373,7 +373,7 @@ describe('bad input', () => {
     expect(server.pool.lentBytes).toBe(16_384)
     await server.clock.runFor(5000)
     expect(client.closed).toBe(true)
-    expect(server.lastDetail()).toBe('a frame was not completed')
+    expect(server.lastDetail()).toBe('timed out waiting for the rest of a request')
     expect(server.pool.lentBytes).toBe(0)
   })
 
@@ -392,7 +392,7 @@ describe('bad input', () => {
     expect(client.closed).toBe(false)
     await server.clock.runFor(1)
     expect(client.closed).toBe(true)
-    expect(server.lastDetail()).toBe('no request came')
+    expect(server.lastDetail()).toBe('timed out waiting for the first request')
   })
 
   it('there is no warning if a client closes its connection in the middle of a length', async () => {
@@ -425,7 +425,7 @@ describe('bad input', () => {
     expect(server.listener.connections.size).toBe(1)
     await server.clock.runFor(120_000)
     expect(server.listener.connections.size).toBe(0)
-    expect(server.lastDetail()).toBe('responses are not read')
+    expect(server.lastDetail()).toBe('the client is not reading its responses')
     expect(server.pool.lentBytes).toBe(0)
   })
 

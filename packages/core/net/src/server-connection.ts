@@ -296,13 +296,16 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     const policy = this.#host.handler.policy(apiKey, apiVersion, this)
     if (this.closed) return null
     if (policy === null) {
-      const detail = detectForeignProtocol(bytes, start) ?? `API key ${apiKey} version ${apiVersion} is not served here`
+      const detail =
+        detectForeignProtocol(bytes, start) ??
+        `API key ${apiKey} version ${apiVersion} is not supported on this listener`
       this.closeInOrder({ kind: 'protocol', detail })
       return null
     }
     if (length > policy.maxBytes) {
       const hint = detectForeignProtocol(bytes, start)
-      const detail = hint ?? `a frame of ${length} bytes for API key ${apiKey}, where ${policy.maxBytes} are allowed`
+      const detail =
+        hint ?? `a frame of ${length} bytes for API key ${apiKey}, which exceeds the limit of ${policy.maxBytes}`
       this.closeInOrder({ kind: 'protocol', detail })
       return null
     }
@@ -328,7 +331,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     const policy = this.#policyOf(bytes, -4)
     if (policy === null) {
       // The policy has changed after the first bytes of this frame arrived.
-      this.closeInOrder({ kind: 'protocol', detail: `API key ${bytes.readInt16BE(0)} is no longer served here` })
+      this.closeInOrder({
+        kind: 'protocol',
+        detail: `API key ${bytes.readInt16BE(0)} is no longer supported on this listener`,
+      })
       return
     }
     const frame = policy.addHeader?.(bytes) ?? bytes
@@ -487,11 +493,13 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     }
     if (this.#requests.length === 0) consider(this.#activeAt + limits.idleTimeoutMs, IDLE_DETAIL)
     if (this.#requestsSeen === 0 && !this.#reader.midFrame) {
-      consider(this.#openedAt + limits.firstRequestTimeoutMs, 'no request came')
+      consider(this.#openedAt + limits.firstRequestTimeoutMs, 'timed out waiting for the first request')
     }
-    if (this.#reader.midFrame) consider(this.#frameStartedAt + limits.frameTimeoutMs, 'a frame was not completed')
+    if (this.#reader.midFrame) {
+      consider(this.#frameStartedAt + limits.frameTimeoutMs, 'timed out waiting for the rest of a request')
+    }
     if (this.#mutedUntil > 0) consider(this.#mutedUntil, 'muted')
-    consider(this.#sendBlockedAt + limits.sendTimeoutMs, 'responses are not read')
+    consider(this.#sendBlockedAt + limits.sendTimeoutMs, 'the client is not reading its responses')
     // A connection with an in-flight request is not idle.
     return next.at === Infinity ? { at: this.#host.clock.monotonic() + limits.idleTimeoutMs, detail: '' } : next
   }

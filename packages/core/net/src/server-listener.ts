@@ -184,7 +184,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
       return
     }
     if (this.connectionCount >= this.#maxConnections() && !this.#evictFor(ip)) {
-      this.#refuse(transport, `${this.connectionCount} connections, and none can make room`)
+      this.#refuse(transport, `${this.connectionCount} connections, and none can be evicted`)
       return
     }
     this.#countByIp.set(ip, this.connectionsFrom(ip) + 1)
@@ -215,7 +215,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     this.#unauthenticated.add(transport, deadline, (reason) => this.#abortHandshake(transport, reason))
     const finish = (secure: Transport | null): void => {
       if (secure === null) {
-        this.#abortHandshake(transport, { kind: 'broken', detail: 'the TLS handshake has failed' })
+        this.#abortHandshake(transport, { kind: 'broken', detail: 'the TLS handshake failed' })
       } else if (this.#handshakes.delete(transport)) {
         this.#unauthenticated.delete(transport)
         this.#prepareConnection(secure, deadline)()
@@ -258,7 +258,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     const isGreedy = largest.length > Math.max(1, all.length / 2) && largest[0]!.address !== ip
     const candidates = [largest.filter(({ idle }) => idle), isGreedy ? largest : [], all.filter(({ idle }) => idle)]
     const victim = candidates.find(({ length }) => length > 0)?.reduce((a, b) => (b.activeAt < a.activeAt ? b : a))
-    victim?.close({ kind: 'limit', detail: 'the longest idle connection makes room for a new one' })
+    victim?.close({ kind: 'limit', detail: 'evicted the longest-idle connection to admit a new one' })
     return victim !== undefined
   }
 
@@ -299,7 +299,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     const last = this.#warningsLeft === 0
     logger.log(
       'warn',
-      last ? 'connection closed; further ones are not logged for a while' : 'connection closed',
+      last ? 'connection closed; temporarily suppressing similar messages' : 'connection closed',
       fields,
     )
   }

@@ -32,7 +32,7 @@ export class UnauthenticatedConnections {
   add(transport: Transport, deadline: number, close: Entry['close']): void {
     const since = this.#clock.monotonic()
     const timer = this.#clock.schedule(Math.max(0, deadline - since), () =>
-      close({ kind: 'timeout', detail: 'the client has not authenticated in time' }),
+      close({ kind: 'timeout', detail: 'the client did not authenticate in time' }),
     )
     const entry = { since, timer, close }
     this.#entries.set(transport, entry)
@@ -54,7 +54,7 @@ export class UnauthenticatedConnections {
     if (oldest === undefined) return false
     const isBusierAddress = busiest.size > this.#byAddress.countOf(ip) + 1
     if (!isBusierAddress && this.#clock.monotonic() < oldest.since + EVICTION_GRACE_MS) return false
-    oldest.close({ kind: 'limit', detail: 'a connection that has not authenticated makes room for a new one' })
+    oldest.close({ kind: 'limit', detail: 'evicted an unauthenticated connection to admit a new one' })
     return true
   }
 }

@@ -90,10 +90,10 @@ function credentialsProvider({
     } catch (cause) {
       const reason = (cause as Error).message
       if (hasResolvedBefore) {
-        throw new ObjectStoreError('unavailable', `the credentials of AWS cannot be renewed: ${reason}`, { cause })
+        throw new ObjectStoreError('unavailable', `failed to renew the AWS credentials: ${reason}`, { cause })
       }
       const fix = 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the machine a role'
-      throw new ObjectStoreError('refused', `there are no credentials for AWS (${reason}). ${fix}`, { cause })
+      throw new ObjectStoreError('refused', `no AWS credentials found (${reason}). ${fix}`, { cause })
     }
   }
 }

@@ -13,7 +13,7 @@ export class Deadlines {
   /** Rejects at the deadline even if `work` ignores the signal. `description` prefixes the error message. */
   run<T>(description: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const failure = (reason: string): Error => new ObjectStoreError('unavailable', `${description} failed: ${reason}`)
-    if (this.#isClosed) return Promise.reject(failure('the store is closed'))
+    if (this.#isClosed) return Promise.reject(failure('the object store is closed'))
     const controller = new AbortController()
     return new Promise<T>((resolve, reject) => {
       const cleanUp = (): void => {
@@ -34,7 +34,7 @@ export class Deadlines {
 
   close(): void {
     this.#isClosed = true
-    for (const abort of this.#abortCallbacks) abort('the store is closed')
+    for (const abort of this.#abortCallbacks) abort('the object store is closed')
   }
 }
 
@@ -46,8 +46,11 @@ export async function readRange(body: Buffer | ObjectSource, range: ByteRange): 
   if (range.length === 0) return Buffer.alloc(0)
   const bytes = await body.read(range).catch((cause: Error) => {
     if (cause instanceof ObjectStoreError) throw cause
-    throw new ObjectStoreError('refused', `the source of the object cannot be read: ${cause.message}`, { cause })
+    throw new ObjectStoreError('refused', `failed to read the data to upload: ${cause.message}`, { cause })
   })
   if (bytes.length === range.length) return bytes
-  throw new ObjectStoreError('short', `the source of the object gave ${bytes.length} bytes, not ${range.length}`)
+  throw new ObjectStoreError(
+    'short',
+    `the upload source returned ${bytes.length} bytes, but ${range.length} were expected`,
+  )
 }

@@ -68,7 +68,7 @@ it('reports a path that is a file', async () => {
 
 it.each([
   ['s3://id:secret@bucket/a', {}, 'must not contain credentials'],
-  ['s3://bucket?secret-key=secret', {}, 'has "secret-key"'],
+  ['s3://bucket?secret-key=secret', {}, 'parameter "secret-key"'],
   ['s3://bucket?endpoint=http://id:secret@host', {}, 'without credentials'],
   ['s3://bucket?path-style=1', {}, 'true or false'],
   ['s3://bucket?region=a', { region: 'b' }, 'set twice'],

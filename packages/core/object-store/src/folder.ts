@@ -197,7 +197,7 @@ export class FolderStore implements ObjectStore {
         break
       } catch (error) {
         if (codeOf(error) === 'EEXIST' && (error as NodeJS.ErrnoException).syscall === 'link') {
-          throw new ObjectStoreError('exists', `${this.url}/${key} exists already`)
+          throw new ObjectStoreError('exists', `${this.url}/${key} already exists`)
         }
         if (codeOf(error) !== 'ENOENT' || attempt === MAX_PUBLISH_ATTEMPTS) throw error
       }

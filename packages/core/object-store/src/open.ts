@@ -38,7 +38,7 @@ export async function openObjectStore(url: string, options: ObjectStoreOptions =
 
 function pathOf(url: string): string {
   if (!/^file:\/\/(localhost)?\/[^?#]*$/i.test(url)) {
-    throw configError('the URL of a folder is file:///folder, with three slashes and without a query')
+    throw configError('a folder URL must have the form file:///folder, with three slashes and without a query')
   }
   return resolve(fileURLToPath(url))
 }
@@ -52,7 +52,7 @@ function readS3Url(url: string, given: ObjectStoreOptions): [bucket: string, pre
     )
   }
   if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket)) {
-    throw configError('the URL has no valid bucket. Write s3://bucket/prefix')
+    throw configError('the URL has no valid bucket. Expected s3://bucket/prefix')
   }
   const prefix = path.replace(/\/$/, '')
   if (prefix !== '') checkObjectKey(prefix)
@@ -60,7 +60,7 @@ function readS3Url(url: string, given: ObjectStoreOptions): [bucket: string, pre
   for (const [key, text] of new URLSearchParams(query)) {
     if (!Object.hasOwn(QUERY_KEYS, key)) {
       throw configError(
-        `the URL of the bucket has "${key}". It may have endpoint, region and path-style, and no credentials`,
+        `unsupported parameter "${key}" in the bucket URL. Only endpoint, region and path-style are allowed, and credentials are not`,
       )
     }
     const name = QUERY_KEYS[key as keyof typeof QUERY_KEYS]

@@ -13,7 +13,7 @@ const RETRIABLE_CODES = [
   'XAmzContentSHA256Mismatch',
   'BadDigest',
 ]
-const EXPIRED_TOKEN_ADVICE = 'The session token is wrong or has expired. Get new credentials'
+const EXPIRED_TOKEN_ADVICE = 'The session token is invalid or has expired. Get new credentials'
 const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map([
   ['NoSuchBucket', 'The bucket does not exist. Create it first, or correct its name'],
   ['InvalidAccessKeyId', 'The server does not know the access key. Check it (AWS_ACCESS_KEY_ID), and the endpoint'],
@@ -50,16 +50,13 @@ export function toStoreError(description: string, response: HttpResponse, region
     })
   // A 404 without this code indicates a wrong bucket or a proxy, not a missing object.
   if (code === 'NoSuchKey') return failure('missing', 'The object does not exist')
-  if (status === 416) return failure('short', 'The object ends before the end of the range')
-  if (status === 412) return failure('exists', 'The object exists already')
+  if (status === 416) return failure('short', 'The requested range extends beyond the end of the object')
+  if (status === 412) return failure('exists', 'The object already exists')
   const isTransientStatus = (status >= 500 && status !== 501) || status === 429 || status === 408
   if (isTransientStatus || RETRIABLE_CODES.includes(code ?? '')) return failure('unavailable')
   const other = redirectRegionOf(response, region)
   if (other !== undefined) {
     return failure('refused', `The bucket is in the region ${other}, not ${region}. Set the region to ${other}`)
   }
-  return failure(
-    'refused',
-    code === undefined ? 'Check that the endpoint is a server for S3' : ADVICE_BY_CODE.get(code),
-  )
+  return failure('refused', code === undefined ? 'Check that the endpoint is S3-compatible' : ADVICE_BY_CODE.get(code))
 }

@@ -49,7 +49,9 @@ export class S3Requests {
         'the endpoint must be a URL without credentials, such as http://localhost:9000',
       )
     }
-    if (!isRegion(region)) throw new ObjectStoreError('refused', `"${region}" is not a region such as eu-west-1`)
+    if (!isRegion(region)) {
+      throw new ObjectStoreError('refused', `invalid region "${region}". Expected a name such as eu-west-1`)
+    }
     this.#bucket = bucket
     this.#options = options
     this.#region = region

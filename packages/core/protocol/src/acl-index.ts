@@ -29,13 +29,13 @@ interface Requester {
 }
 
 /**
- * The deciding ACL, or why there is none: the resource is open (`no rule about it`), no ACL matches (`no rule`), or
- * only a pattern matches a control resource (`no literal rule`).
+ * The deciding ACL, or why there is none: the resource is open (`no rules for the resource`), no ACL matches
+ * (`no rule`), or only a pattern matches a control resource (`no literal rule`).
  */
-type Decision<T> = T | 'super user' | 'no rule about it' | 'no rule' | 'no literal rule'
+type Decision<T> = T | 'super user' | 'no rules for the resource' | 'no rule' | 'no literal rule'
 
 export function isAllowed(decision: Decision<AclBinding>): boolean {
-  if (typeof decision === 'string') return decision === 'super user' || decision === 'no rule about it'
+  if (typeof decision === 'string') return decision === 'super user' || decision === 'no rules for the resource'
   return decision.permissionType === PermissionType.ALLOW
 }
 
@@ -73,7 +73,7 @@ export class AclIndex<T extends AclBinding> {
   decide(requester: Requester, operation: number, resourceType: number, name: string): Decision<T> {
     if (this.#settings.superUsers.has(requester.principal)) return 'super user'
     const acls = this.of(resourceType, name)
-    if (acls.length === 0 && this.#settings.allowsWithoutAcl) return 'no rule about it'
+    if (acls.length === 0 && this.#settings.allowsWithoutAcl) return 'no rules for the resource'
     let direct: T | undefined
     let implied: T | undefined
     for (const acl of acls) {

@@ -21,6 +21,6 @@ export function encodeConsumerMessage<T>(type: MessageType<T>, message: T, versi
 export function decodeConsumerMessage<T>(type: MessageType<T>, bytes: Buffer): T {
   const reader = new Reader(bytes)
   const version = reader.int16()
-  if (version < 0) throw new ProtocolError(`${type.name} has the version ${version}`)
+  if (version < 0) throw new ProtocolError(`${type.name} has unsupported version ${version}`)
   return type.read(reader, Math.min(version, type.maxVersion))
 }

@@ -33,7 +33,7 @@ export function encodeMetadataRecord(record: MetadataRecord): Buffer {
 export function decodeMetadataRecord(value: Buffer): MetadataRecord {
   const { key, version, reader } = readFrame(value)
   const name = metadataRecordTypesByKey.get(key)
-  if (name === undefined) throw new ProtocolError(`there is no metadata record with key ${key}`)
+  if (name === undefined) throw new ProtocolError(`unknown metadata record type ${key}`)
   return metadataRecord(name, version, read(metadataRecordTypes[name], reader, version))
 }
 
@@ -55,7 +55,7 @@ export function encodeRemoteLogRecord(record: RemoteLogRecord): Buffer {
 export function decodeRemoteLogRecord(value: Buffer): RemoteLogRecord {
   const { key, version, reader } = readFrame(value)
   const name = remoteLogRecordTypesByKey.get(key)
-  if (name === undefined) throw new ProtocolError(`there is no remote log record with key ${key}`)
+  if (name === undefined) throw new ProtocolError(`unknown remote log record type ${key}`)
   const type: AnyMessageType = remoteLogRecordTypes[name]
   return remoteLogRecord(name, version, read(type, reader, version) as RemoteLogRecords[RemoteLogRecordName])
 }
@@ -84,7 +84,7 @@ function readFrame(value: Buffer): { key: number; version: number; reader: Reade
   if (frameVersion !== FRAME_VERSION) throw new ProtocolError(`record frame of version ${frameVersion}`)
   const key = reader.uvarint()
   const version = reader.uvarint()
-  if (version > MAX_RECORD_VERSION) throw new ProtocolError(`record version ${version}`)
+  if (version > MAX_RECORD_VERSION) throw new ProtocolError(`unsupported record version ${version}`)
   return { key, version, reader }
 }
 

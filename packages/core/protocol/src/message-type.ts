@@ -53,7 +53,7 @@ export function isVersionOf(type: Versioned, version: number): boolean {
 
 export function checkVersion(type: Versioned, version: number): void {
   if (!isVersionOf(type, version)) {
-    throw new ProtocolError(`${type.name} has versions ${type.minVersion}-${type.maxVersion}, not ${version}`)
+    throw new ProtocolError(`${type.name} supports versions ${type.minVersion}-${type.maxVersion}, not ${version}`)
   }
 }
 

@@ -93,7 +93,7 @@ export class Archive {
       )
     }
     const header = /^\{"ottlaBackup":\d+,"crc32c":(\d+)\}\n$/.exec(firstLine)
-    if (header === null || Number(header[1]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
+    if (header === null || Number(header[1]) !== crc32c(body)) throw this.damaged(key, 'checksum mismatch')
     const end = body.indexOf(NEWLINE)
     return { value: this.parse(key, schema, body.toString('utf8', 0, end)), rest: body.subarray(end + 1) }
   }
@@ -111,7 +111,7 @@ export class Archive {
   async chunk({ key, size, from, crc32c: checksum }: Chunk): Promise<Buffer[]> {
     const bytes = await this.#get(key)
     await this.#throttle(bytes.length)
-    if (bytes.length !== size || crc32c(bytes) !== checksum) throw this.damaged(key, 'its checksum is wrong')
+    if (bytes.length !== size || crc32c(bytes) !== checksum) throw this.damaged(key, 'checksum mismatch')
     return [...batchesOf(this.#batches(key, bytes))].filter((batch) => batchNextOffset(batch, 0) > from)
   }
 
@@ -132,7 +132,7 @@ export class Archive {
 
   async run(number: number): Promise<Run> {
     const { value } = await this.read(runKey(number), runSchema)
-    if (value.number !== number) throw this.damaged(runKey(number), `it has run ${value.number}`)
+    if (value.number !== number) throw this.damaged(runKey(number), `it belongs to run ${value.number}`)
     return value
   }
 
@@ -184,7 +184,9 @@ export class Archive {
   }
 
   noBackup(): BackupError {
-    return new BackupError(`${this.url} has no backup. Check the bucket and the prefix, or run: ottla backup create`)
+    return new BackupError(
+      `no backup found at ${this.url}. Check the bucket and the prefix, or run: ottla backup create`,
+    )
   }
 
   damaged(key: string, reason: string): BackupError {

@@ -35,7 +35,7 @@ function applyRun(previous: Run | null, run: Run): Run {
     partitions: topic.partitions.map((saved, index): SavedPartition => {
       const inherited = saved.base === 'continued' ? previousTopics.get(topic.name)?.partitions[index]?.chunks : []
       if (inherited === undefined) {
-        throw new BackupError(`the backup is damaged: partition ${topic.name}-${index} has no beginning`)
+        throw new BackupError(`the backup is damaged: the first run of partition ${topic.name}-${index} is missing`)
       }
       return { ...saved, base: 'new', chunks: [...inherited, ...saved.chunks].filter(({ to }) => to > saved.start) }
     }),

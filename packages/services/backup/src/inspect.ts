@@ -85,7 +85,7 @@ export async function verifyChunks(
   const advance = startStep(observer, 'bytes', sum(chunks.map(({ size }) => size)))
   const check = async (chunk: Chunk): Promise<void> => {
     for (const batch of await archive.chunk(chunk)) {
-      if (!isCrcValid(batch, 0, batch.length)) throw archive.damaged(chunk.key, 'a batch has a wrong checksum')
+      if (!isCrcValid(batch, 0, batch.length)) throw archive.damaged(chunk.key, 'checksum mismatch in a batch')
     }
   }
   await forEachConcurrently(chunks, CONCURRENCY, async (chunk) => {

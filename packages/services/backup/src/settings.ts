@@ -65,7 +65,7 @@ function emptyIfUnsupported(error: unknown): string[] {
 }
 
 function unreadable(subject: string, { code }: KafkaError): string {
-  return `${subject} could not be read (${code}). The backup user needs DESCRIBE and DESCRIBE_CONFIGS on the cluster and its groups. --no-settings leaves them out`
+  return `${subject} could not be read (${code}). The backup user requires DESCRIBE and DESCRIBE_CONFIGS on the cluster and its groups. Add --no-settings to skip them`
 }
 
 async function readUserNames(kafka: Kafka): Promise<string[]> {

@@ -123,7 +123,7 @@ export async function fetchFrom(
     const { bytes, end } = await fetchBatches(kafka.engine, at, offset, maxBytes).catch((cause: unknown) => {
       if (!hasCode(cause, 'CORRUPT_MESSAGE')) throw cause
       throw new BackupError(
-        `partition ${partitionName(at)} has damaged or missing records at offset ${offset}. The log of its leader names the file or object. --exclude leaves a topic out`,
+        `partition ${partitionName(at)} has damaged or missing records at offset ${offset}. The leader's log identifies the file or object. Use --exclude to skip the topic`,
         { cause },
       )
     })
@@ -141,9 +141,11 @@ function verifyBatches(at: TopicPartition, bytes: Buffer): Buffer[] {
   try {
     const batches = [...batchesOf(wholeBatches(bytes))]
     if (batches.every((batch) => isCrcValid(batch, 0, batch.length))) return batches
-    throw new Error('the source has sent a batch with a wrong checksum')
+    throw new Error('the source returned a batch with an invalid checksum')
   } catch (error) {
-    throw new BackupError(`partition ${partitionName(at)}: ${(error as Error).message}. --exclude leaves a topic out`)
+    throw new BackupError(
+      `partition ${partitionName(at)}: ${(error as Error).message}. Use --exclude to skip the topic`,
+    )
   }
 }
 

@@ -22,5 +22,5 @@ it.each([
 })
 
 it('rejects a batch with unreadable records', () => {
-  expect(() => recordsOf(data(0).fill(0x7f, 61))).toThrow('cannot be read')
+  expect(() => recordsOf(data(0).fill(0x7f, 61))).toThrow('failed to decode a batch')
 })

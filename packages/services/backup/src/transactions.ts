@@ -22,7 +22,7 @@ export function transactionOf(batch: Buffer): OpenTransaction {
 
 export function recordsOf(batch: Buffer): readonly BatchRecord[] {
   const { error, records } = readRecords(batch, 0)
-  if (error !== null) throw new BackupError(`a batch cannot be read: ${error}`)
+  if (error !== null) throw new BackupError(`failed to decode a batch: ${error}`)
   return records
 }
 

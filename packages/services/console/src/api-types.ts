@@ -647,7 +647,7 @@ export interface AclRow {
 
 export interface AccessResponse {
   readonly isAllowed: boolean
-  readonly reason: 'rule' | 'no rule' | 'no literal rule' | 'no rule about it' | 'super user' | 'no authorizer'
+  readonly reason: 'rule' | 'no rule' | 'no literal rule' | 'no rules for the resource' | 'super user' | 'no authorizer'
   /** The rule that decides. */
   readonly rule: AclRow | null
   /** False if the console cannot know the super users, who may do everything. */
@@ -678,7 +678,7 @@ export interface UserAccess {
 
 export interface Verdict {
   readonly isAllowed: boolean
-  readonly reason: 'rule' | 'no rule' | 'no literal rule' | 'no rule about it' | 'super user'
+  readonly reason: 'rule' | 'no rule' | 'no literal rule' | 'no rules for the resource' | 'super user'
   /** The rule that decides. */
   readonly rule: AclRow | null
 }

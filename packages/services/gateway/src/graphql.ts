@@ -154,7 +154,7 @@ export class Subscriptions {
     if (error.code !== 'INVALID_RECORD' || status === 401 || status === 403) {
       throw new SubscriptionError(error.message, { code: 'REFUSED' })
     }
-    this.#caller.logger.log('warn', 'a subscription skips a record', { error: error.message })
+    this.#caller.logger.log('warn', 'a GraphQL subscription skipped a record', { error: error.message })
     return null
   }
 }

@@ -49,7 +49,7 @@ function serverFactory(options: McpOptions): () => McpServer {
       const config = { description: tool.description, inputSchema: toStandardJsonSchema(tool.input), annotations }
       server.registerTool(tool.name, config, async (input, { mcpReq }) => {
         if (running === MAX_CONCURRENT_CALLS) {
-          return failure(`${MAX_CONCURRENT_CALLS} calls are running already. Try again when one has ended`)
+          return failure(`${MAX_CONCURRENT_CALLS} calls are already running. Try again when one has finished`)
         }
         running++
         return await callTool(tool, input, options, mcpReq.signal).finally(() => running--)

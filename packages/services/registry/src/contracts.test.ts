@@ -54,7 +54,7 @@ describe.each(Object.entries(SERDES))('%s', (name, serde) => {
     await declare(name, serde, { ruleSet: { domainRules } })
     await expect(write(kafka, name, serde, { ...ADA, age: 3 })).rejects.toMatchObject({
       rule: 'check',
-      message: 'the rule "check" is broken: message.age >= 18',
+      message: 'the rule "check" is violated: message.age >= 18',
     })
     expect(await read(kafka, name, serde, await write(kafka, name, serde, ADA))).toEqual({
       email: `${SECRET};abb;a`,
@@ -79,8 +79,8 @@ describe.each(Object.entries(SERDES))('%s', (name, serde) => {
 })
 
 it.each([
-  [{ type: 'WASM', onFailure: 'NONE' }, 'the type WASM, which Ottla does not execute'],
-  [{ onFailure: 'MAIL' }, 'has the action "MAIL"'],
+  [{ type: 'WASM', onFailure: 'NONE' }, 'unsupported type WASM'],
+  [{ onFailure: 'MAIL' }, 'has invalid action "MAIL"'],
   [{ onFailure: 'DLQ' }, 'needs the param `dlq.topic`'],
   [{ expr: 'message.age.isOdd()' }, 'unsupported function isOdd'],
   [{ expr: 'message.age >' }, 'is not valid CEL'],
@@ -107,7 +107,9 @@ it('continues with onFailure NONE', async () => {
   await declare('lenient', person, {
     ruleSet: { domainRules: [condition('false', { mode: 'WRITEREAD', onFailure: 'NONE,ERROR' })] },
   })
-  await expect(read(kafka, 'lenient', person, await write(kafka, 'lenient', person, ADA))).rejects.toThrow('is broken')
+  await expect(read(kafka, 'lenient', person, await write(kafka, 'lenient', person, ADA))).rejects.toThrow(
+    'is violated',
+  )
 })
 
 it.each([
@@ -120,7 +122,7 @@ it.each([
     await declare(name, person, { ruleSet: { ...rules, domainRules: [adult, ...(rules['domainRules'] ?? [])] } })
     await kafka.admin().topics.create([{ name }, { name: `${name}-dlq` }])
     await expect(kafka.producer().send(topic(name, { value: person }), { value: { ...ADA, age: 3 } })).rejects.toThrow(
-      'is broken',
+      'is violated',
     )
     const { value, headers } = await firstOf(`${name}-dlq`)
     expect([value, headers['__rule.name'], headers['__rule.subject']].map(String)).toEqual([

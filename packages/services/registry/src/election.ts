@@ -89,7 +89,7 @@ export class Election implements RebalanceHandler {
       const leftMs = endMs - clock.monotonic()
       if (leftMs <= 0 || this.#isClosed) {
         const { problem } = this.#group
-        const reason = problem === null ? '' : `. As for this one, ${problem}`
+        const reason = problem === null ? '' : `. This registry is not eligible, because ${problem}`
         throw new RegistryError(50004, `no primary registry is available to accept writes${reason}`)
       }
       await new Promise<void>((resolve) => {

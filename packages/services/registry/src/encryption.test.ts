@@ -61,7 +61,7 @@ it.each([
   ],
   ['record', record(tagged({ type: 'record', name: 'In', fields: [] })), [encryption()], 'Tag its fields'],
   ['typo', person, [encryption({ tags: ['PI'] })], 'no field has the tag PI'],
-  ['twice', person, [encryption(), encryption({ name: 'again' })], 'has the type and the tags of "hide"'],
+  ['twice', person, [encryption(), encryption({ name: 'again' })], 'has the same type and tags as "hide"'],
   [
     'required',
     record(tagged('string')),
@@ -448,7 +448,7 @@ describe('per-person keys', () => {
     const keys = ['cleanup.policy', 'max.compaction.lag.ms', 'segment.ms']
     const [found] = await kafka.admin().configs.describe({ type: 'topic', name: '_ottla_person_keys' }, { keys })
     expect(found!.entries.map((one) => String(one.value)).sort()).toEqual(['600000', '600000', 'compact'])
-    await expect(write(kafka, 'persons', person, { ...ADA, id: '' })).rejects.toThrow('needs the id of its person')
+    await expect(write(kafka, 'persons', person, { ...ADA, id: '' })).rejects.toThrow('requires a person id')
   })
 })
 

@@ -94,7 +94,7 @@ it.each([0, 1])(
       await expect.poll(() => acls.list(), WAIT).toHaveLength(1)
       const tombstone = { key: rule('payments', 2).key, value: null, partition }
       const deletion = kafka.producer({ deliveryTimeoutMs: 500 }).send(SCHEMAS_TOPIC, tombstone)
-      await expect(deletion).rejects.toThrow('cannot read the newest schemas')
+      await expect(deletion).rejects.toThrow('the latest schemas are unavailable')
     })
     await expect.poll(() => sendGarbage('payments'), WAIT).toBe('INVALID_RECORD')
   },

@@ -25,4 +25,4 @@ export const invalidSchema = (reason: string): RegistryError => new RegistryErro
 export const notPermitted = (reason: string): RegistryError => new RegistryError(42205, reason)
 
 export const tooManyKeys = (subject: string, advice: string): RegistryError =>
-  new RegistryError(40972, `There is no room for another key of '${subject}'. ${advice}`)
+  new RegistryError(40972, `The key storage limit was reached for '${subject}'. ${advice}`)

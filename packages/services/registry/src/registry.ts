@@ -323,7 +323,7 @@ export class Registry {
   #checkWritable(subject: string): Mode {
     const mode = this.catalog.mode(subject)
     if (mode === 'READWRITE' || mode === 'IMPORT') return mode
-    throw notPermitted(`Subject ${subject} is in the mode ${mode}`)
+    throw notPermitted(`Subject ${subject} is in ${mode} mode`)
   }
 
   /** Completes the request with values inherited from the settings and the previous version. */
@@ -333,7 +333,7 @@ export class Registry {
     const parsed = this.#schemas.parse({ ...request, references }, subject)
     const schema = normalize || settings.normalize === true ? parsed.normalized : parsed.text
     if (schema.length > MAX_SCHEMA_LENGTH) {
-      throw new RegistryError(42209, `the schema has more than ${MAX_SCHEMA_LENGTH} characters`)
+      throw new RegistryError(42209, `the schema exceeds ${MAX_SCHEMA_LENGTH} characters`)
     }
     const { metadata, ruleSet } = this.#contractOf(subject, request)
     try {

@@ -115,7 +115,9 @@ export function changedSettings(old: Settings | null, { otherSettings, level }: 
 }
 
 function limitSettings<T extends object>(settings: T): T {
-  if (Object.keys(settings).length > MAX_SETTINGS) throw unprocessable(`a config has at most ${MAX_SETTINGS} settings`)
+  if (Object.keys(settings).length > MAX_SETTINGS) {
+    throw unprocessable(`a config may have at most ${MAX_SETTINGS} settings`)
+  }
   return settings
 }
 

@@ -217,7 +217,7 @@ export class RuleState {
       }
     }
     throw new Error(
-      `this broker has no room for the oldest versions of ${[...shrunk].join(', ')}, and refuses their records. Delete schemas permanently`,
+      `this broker has insufficient memory for the oldest versions of ${[...shrunk].join(', ')}, and rejects their records. Delete schemas permanently`,
     )
   }
 

@@ -43,7 +43,7 @@ it('every broker refuses records that break the rule of a schema, and accepts ne
   try {
     await send(Buffer.from('plain'))
     await register('id')
-    await refused(Buffer.from('plain'), 'does not begin with the id of a schema of orders-value')
+    await refused(Buffer.from('plain'), 'does not begin with a schema id from orders-value')
     await refused(Buffer.from([0, 0, 0, 0, 99]), 'its schema with the id 99 is not registered for orders-value')
     await send(null)
     await send(Buffer.from('plain'), 'free')
@@ -57,7 +57,7 @@ it('every broker refuses records that break the rule of a schema, and accepts ne
     for (const id of [1, 2]) {
       await server.broker(id).kill()
       await server.broker(id).start()
-      await refused(Buffer.from('plain'), 'the topic orders refuses the value')
+      await refused(Buffer.from('plain'), 'the topic orders rejected the value')
     }
     await register('off')
     await vi.waitFor(async () => await send(Buffer.from('plain')), WAIT)

@@ -151,7 +151,7 @@ export class SchemaRules {
       .filter(({ version }) => version > lost)
       .sort((a, b) => b.version - a.version)
     if (lost > 0 && versions.length === 0) {
-      const reason = `the topic ${topic} refuses the ${part}, because version ${lost} of ${subject} is damaged or too large for this broker. Register a new version`
+      const reason = `the topic ${topic} rejected the ${part}, because version ${lost} of ${subject} is damaged or too large for this broker. Register a new version`
       return { hasContract: false, check: (record) => (record[part] === null ? null : reason) }
     }
     const level = ruleOf(versions[0])
@@ -160,7 +160,7 @@ export class SchemaRules {
     const byName = new Map(
       versions.toReversed().flatMap((one) => [one.id, one.guid].map((name) => [name, one] as const)),
     )
-    const refused = `the topic ${topic} refuses the ${part}`
+    const refused = `the topic ${topic} rejected the ${part}`
     const hasContract = level === 'value' && versions.some(hasWriteRules)
     const contracts = hasContract ? contractsOf(versions, this.#schemas, refused) : null
     const isSecret = versions.some(({ ruleSet }) => hasSecrets(ruleSet ?? undefined))
@@ -171,10 +171,10 @@ export class SchemaRules {
       const [header = null, ...others] = record.headers.filter(({ key }) => key === headerKey).map(({ value }) => value)
       // Some clients use the first header, and others the last.
       if (others.some((one) => (one === null ? header !== null : header?.equals(one) !== true))) {
-        return `${refused}, because it has different headers ${headerKey}`
+        return `${refused}, because it has conflicting ${headerKey} headers`
       }
       const named = namedSchema(bytes, header)
-      if (named === null) return `${refused}, because it does not begin with the id of a schema of ${subject}`
+      if (named === null) return `${refused}, because it does not begin with a schema id from ${subject}`
       const name = named.frame.schema
       const version = byName.get('id' in name ? name.id : name.guid)
       if (version === undefined) {
@@ -184,7 +184,7 @@ export class SchemaRules {
       const wrong = level === 'id' || isOpaque(version) ? null : this.#mismatch(named, version)
       if (wrong !== null) {
         const why = isSecret ? '. The details are hidden, because the schema has encrypted data' : `: ${wrong}`
-        return `${refused}, because it does not fit version ${version.version} of ${subject}${why}`
+        return `${refused}, because it does not match version ${version.version} of ${subject}${why}`
       }
       if (contracts !== null) batch.add(contracts.get(version)!, batchIndex, bytes, header)
       return null

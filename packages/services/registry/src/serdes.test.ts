@@ -101,7 +101,7 @@ describe('typed topics with schemas', () => {
     const invalid = { at: new Date(Number.NaN), day: 1 }
     await expect(kafka.producer().send(paid, { value: invalid })).rejects.toThrow('at is an invalid Date')
     // @ts-expect-error `day` has no default.
-    await expect(kafka.producer().send(paid, { value: { at } })).rejects.toThrow('has no "day"')
+    await expect(kafka.producer().send(paid, { value: { at } })).rejects.toThrow('is missing "day"')
   })
 
   it('need the `json` of ottla/schema', () => {
@@ -172,7 +172,7 @@ describe('typed topics with schemas', () => {
   it('refuse values that do not fit', async () => {
     const order = json<{ id: string }>({ type: 'object', required: ['id'] }, { registry })
     expect(await exchange('json', { id: 'a' }, order, order)).toEqual({ id: 'a' })
-    await expect(exchange('json', {} as { id: string }, order, order)).rejects.toThrow('the value has no "id"')
+    await expect(exchange('json', {} as { id: string }, order, order)).rejects.toThrow('the value is missing "id"')
     const number = avro({ type: 'record', name: 'N', fields: [{ name: 'n', type: 'int' }] }, { registry })
     const wrong = { n: 'one' } as unknown as { n: number }
     await expect(exchange('number', wrong, number, number)).rejects.toThrow('n is "one", but the schema expects int')

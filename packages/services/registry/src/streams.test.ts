@@ -305,7 +305,7 @@ it('waits for a registry that is down, and then stops without skipping records',
     deserializationExceptionHandler: 'continue',
   })
   const record = { key: null, value: Buffer.from([0, 0, 0, 0, 1, 0]), timestamp: 0, headers: {} }
-  await expect(runner.process('outage', record)).rejects.toThrow('does not respond')
+  await expect(runner.process('outage', record)).rejects.toThrow('is not responding')
   await down.close()
 }, 90_000)
 

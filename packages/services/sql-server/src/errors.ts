@@ -50,7 +50,7 @@ export function serverError(error: unknown, statementText?: string, entities: re
 function messageOf(error: unknown): string {
   const isUnknown = error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION'
   if (isUnknown && error.topic !== null && error.partition === null) {
-    return `there is no topic "${error.topic}". "show topics", "show streams" and "show tables" list what you can query`
+    return `topic "${error.topic}" does not exist. "show topics", "show streams" and "show tables" list what you can query`
   }
   return error instanceof Error ? error.message : String(error)
 }

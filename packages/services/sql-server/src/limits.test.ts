@@ -20,7 +20,7 @@ it('limits queries per user and in total, and frees the slot of a disconnected c
 it('limits the persistent queries, before it creates a topic', async () => {
   const { sql, kafka } = await setUp({}, { limits: { persistentQueries: 1 } })
   await expect(sql.execute(`${ORDERS} ${SALES} create stream copy as select * from orders`)).rejects.toThrow(
-    'there are 1 persistent queries already',
+    'the limit of 1 persistent queries has been reached',
   )
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).not.toContain('COPY')
 })

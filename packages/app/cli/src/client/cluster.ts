@@ -184,6 +184,6 @@ const SECURITY_ADVICE: Readonly<Record<string, string>> = {
 function withNoBrokerHint(error: unknown): unknown {
   const { cause, name } = error as KafkaError
   if (name !== 'KafkaError' || (cause as NodeJS.ErrnoException | undefined)?.code !== 'ECONNREFUSED') return error
-  const advice = 'Start a node with `ottla dev`, or name your cluster with -b host:port.'
-  return new CliError(`no broker responds at ${DEFAULT_CLUSTER}. ${advice}`, { cause: error, exitCode: 7 })
+  const advice = 'Start a node with `ottla dev`, or specify a cluster with -b host:port.'
+  return new CliError(`cannot reach a broker at ${DEFAULT_CLUSTER}. ${advice}`, { cause: error, exitCode: 7 })
 }

@@ -7,7 +7,7 @@ import { note } from './print.ts'
 export async function confirm(what: string, yes: boolean | undefined): Promise<void> {
   if (yes === true) return
   if (!process.stdin.isTTY || !process.stderr.isTTY) {
-    throw new CliError(`${what}: add --yes if you are sure`, { exitCode: 2 })
+    throw new CliError(`${what}: add --yes to confirm`, { exitCode: 2 })
   }
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {

@@ -43,9 +43,9 @@ export async function callWorker<Kind extends keyof ConnectResponses>(
 function cliErrorOf({ code, reason, url, status }: ConnectFailure): CliError {
   if (code === 'INVALID_URL') return new CliError(reason, { exitCode: 2 })
   if (code === 'UNREACHABLE') {
-    const advice = 'Start `ottla dev` or `ottla connect start`, or name yours with -u'
-    return new CliError(`no worker responds at ${url}: ${reason}. ${advice}`, { exitCode: 7 })
+    const advice = 'Start `ottla dev` or `ottla connect start`, or specify a worker with -u'
+    return new CliError(`cannot reach a Connect worker at ${url}: ${reason}. ${advice}`, { exitCode: 7 })
   }
-  const login = `the worker requires authentication: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`
+  const login = `the worker requires authentication: specify its URL as ${url.replace('//', '//NAME:PASSWORD@')}`
   return new CliError(code === 'LOGIN_REQUIRED' ? login : reason, { exitCode: exitCodeOfStatus(status) })
 }

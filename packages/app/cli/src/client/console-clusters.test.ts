@@ -69,8 +69,10 @@ it('gives each cluster only its own services, and rejects options that would app
   ])
   const brokers = ['a=a:1', 'b=b:1']
   await expect(choose({ brokers, X: ['sasl.password=x'] })).rejects.toThrow('one cluster only')
-  await expect(choose({ brokers, registry: ['http://a'] })).rejects.toThrow('NAME=URL with the name of a cluster: a, b')
-  await expect(choose({ brokers: ['a=a:1', 'a=b:1'] })).rejects.toThrow('two clusters have the name a')
+  await expect(choose({ brokers, registry: ['http://a'] })).rejects.toThrow(
+    'NAME=URL, where NAME is one of these clusters: a, b',
+  )
+  await expect(choose({ brokers: ['a=a:1', 'a=b:1'] })).rejects.toThrow('duplicate cluster name a')
   await expect(choose({ brokers: ['a=a:1', '..=b:1'] })).rejects.toThrow('invalid cluster name')
 })
 
@@ -97,5 +99,5 @@ it('does not expose a cluster without a login through the public URL of another'
   const started = new Ottla(['console', '--profile', 'eu', '-b', 'local=127.0.0.1:1', '--port', '0'])
   onTestFinished(() => void started.child.kill())
   await started.ended
-  expect(started.err).toContain('cluster local has no login')
+  expect(started.err).toContain('cluster local does not use authentication')
 })

@@ -77,7 +77,7 @@ export async function clientOptionsOf({ options, oidc }: ChosenCluster): Promise
   const properties = await unresolvedPropertiesOf(options)
   if (oidc !== null) {
     const protocol = /^SASL_(SSL|PLAINTEXT)$/i.exec(properties.get('security.protocol')?.trim() ?? '')?.[1]
-    if (protocol === undefined) throw usageError('single sign-on needs security.protocol=SASL_SSL or SASL_PLAINTEXT')
+    if (protocol === undefined) throw usageError('single sign-on requires security.protocol=SASL_SSL or SASL_PLAINTEXT')
     if (properties.has('sasl.oauthbearer.extensions')) {
       throw usageError('single sign-on does not support sasl.oauthbearer.extensions')
     }
@@ -124,7 +124,7 @@ function validateMultiClusterOptions(names: readonly string[], { X, config }: Cl
   }
   for (const [at, name] of names.entries()) {
     if (!isClusterName(name)) throw usageError(`invalid cluster name "${name}". Use letters, digits, _, - and .`)
-    if (names.indexOf(name) < at) throw usageError(`two clusters have the name ${name}`)
+    if (names.indexOf(name) < at) throw usageError(`duplicate cluster name ${name}`)
   }
 }
 
@@ -138,9 +138,9 @@ function urlsOf(
     parseNamedValue,
   )) {
     if (name === undefined || !names.includes(name)) {
-      throw usageError(`write --${option} NAME=URL with the name of a cluster: ${names.join(', ')}`)
+      throw usageError(`expected --${option} NAME=URL, where NAME is one of these clusters: ${names.join(', ')}`)
     }
-    if (urls.has(name)) throw usageError(`--${option} is given twice for ${name}`)
+    if (urls.has(name)) throw usageError(`--${option} is specified twice for ${name}`)
     urls.set(name, value)
   }
   return urls

@@ -17,9 +17,9 @@ describe('positions and times', () => {
   })
 
   it('rejects other texts', () => {
-    expect(() => parsePosition('begin', NOW)).toThrow('"begin" is not a position. Write start, end')
-    expect(() => parseTime('yesterday', NOW)).toThrow('"yesterday" is not a time')
-    expect(() => durationOf('5')).toThrow('"5" is not a duration')
+    expect(() => parsePosition('begin', NOW)).toThrow('invalid position "begin". Expected start, end')
+    expect(() => parseTime('yesterday', NOW)).toThrow('invalid time "yesterday"')
+    expect(() => durationOf('5')).toThrow('invalid duration "5"')
     expect(parsePosition('42', NOW)).toEqual({ offset: 42 })
   })
 })

@@ -17,7 +17,7 @@ export function parsePosition(
   if (text.startsWith('@')) return { to: parseTime(text.slice(1), now) }
   const offset = Number(text)
   if (/^\d+$/.test(text) && Number.isSafeInteger(offset)) return { offset }
-  throw new CliError(`"${text}" is not a position. Write ${POSITION_HELP}`, { exitCode: 2 })
+  throw new CliError(`invalid position "${text}". Expected ${POSITION_HELP}`, { exitCode: 2 })
 }
 
 /** Dates without a time zone are in UTC. The text may also be a number of seconds or milliseconds since 1970. */
@@ -26,7 +26,7 @@ export function parseTime(text: string, now: number): Date {
   if (ago !== null) return new Date(now - durationOf(ago[1]!))
   const epochMs = parseInstant(text)
   if (epochMs === null) {
-    throw new CliError(`"${text}" is not a time. Write -1h, 2026-02-14, 2026-02-14T08:00:00Z or 1700000000000`, {
+    throw new CliError(`invalid time "${text}". Examples: -1h, 2026-02-14, 2026-02-14T08:00:00Z, 1700000000000`, {
       exitCode: 2,
     })
   }

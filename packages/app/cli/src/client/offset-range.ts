@@ -28,7 +28,7 @@ export function parseRange(text: string, now: number): OffsetRange {
     const to = parseBound(text.startsWith('@') && !after.startsWith('@') && after !== 'end' ? `@${after}` : after, now)
     if (from !== null && to !== null) return { from, to }
   }
-  throw new CliError(`"${text}" is not an offset. Write ${RANGE_HELP}`, { exitCode: 2 })
+  throw new CliError(`invalid offset "${text}". Expected ${RANGE_HELP}`, { exitCode: 2 })
 }
 
 const START: Bound = { anchor: 'start', shift: 0 }

@@ -41,6 +41,7 @@ export async function writeProfiles(profiles: Profiles): Promise<void> {
 export function profileNamed(name: string, { profiles }: Profiles): Readonly<Record<string, string>> {
   if (Object.hasOwn(profiles, name)) return profiles[name]!
   const known = Object.keys(profiles)
-  const advice = known.length === 0 ? '`ottla profile create` creates one.' : `Existing profiles: ${known.join(', ')}.`
-  throw new CliError(`there is no profile "${name}". ${advice}`, { exitCode: 3 })
+  const advice =
+    known.length === 0 ? 'Create one with `ottla profile create`.' : `Existing profiles: ${known.join(', ')}.`
+  throw new CliError(`profile "${name}" does not exist. ${advice}`, { exitCode: 3 })
 }

@@ -99,7 +99,7 @@ function parse<T>(format: string, verbs: Verbs<T>): ((subject: T) => Buffer | st
       const verb = verbs[next]
       if (verb === undefined) {
         throw new CliError(
-          `unknown %${next} in the format. Write one of %${Object.keys(verbs).join(' %')}, or %% for a percent sign`,
+          `unknown format placeholder %${next}. Use one of %${Object.keys(verbs).join(' %')}, or %% for a percent sign`,
           {
             exitCode: 2,
           },

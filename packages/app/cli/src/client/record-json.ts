@@ -47,10 +47,10 @@ export function recordFromJson(line: string): ProducerRecord {
   try {
     json = parseJson(line) as Partial<JsonRecord>
   } catch (error) {
-    throw new CliError(`a line is not JSON: ${(error as Error).message}`, { exitCode: 2 })
+    throw new CliError(`a line is not valid JSON: ${(error as Error).message}`, { exitCode: 2 })
   }
   if (typeof json !== 'object' || json === null || !('value' in json)) {
-    throw new CliError('each line needs a value, for example {"key":"a","value":"hello"}', { exitCode: 2 })
+    throw new CliError('each line requires a value, for example {"key":"a","value":"hello"}', { exitCode: 2 })
   }
   if (json.window !== undefined) {
     throw new CliError('a line has a `window`. To copy windowed keys, consume them without --key-window', {
@@ -78,6 +78,6 @@ function fromJson(value: unknown): string | Buffer | null {
   if (value === null || typeof value === 'string') return value
   const { base64 } = value as { readonly base64?: unknown }
   if (typeof base64 !== 'string') return stringifyJson(value)
-  if (!isBase64(base64)) throw new CliError('the text of a "base64" field is not base64', { exitCode: 2 })
+  if (!isBase64(base64)) throw new CliError('a "base64" field contains invalid base64', { exitCode: 2 })
   return Buffer.from(base64, 'base64')
 }

@@ -57,7 +57,7 @@ export async function serviceRegistry(
   const { sasl } = (await resolveCluster(options)).options
   if (hasLogin && sasl !== undefined && options.shareRegistryLogin !== true) {
     warnOnce(
-      'callers log in at the schema registry as themselves. --share-registry-login lends them the configured login',
+      'callers authenticate to the schema registry with their own credentials. Add --share-registry-login to use the configured credentials instead',
     )
   }
   return registry

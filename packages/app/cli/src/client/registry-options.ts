@@ -29,7 +29,7 @@ export async function versionOf(registry: RegistryClient, subject: string, versi
     return await registry.request('version', 'GET', `/subjects/${encodeURIComponent(subject)}/versions/${version}`)
   } catch (error) {
     if (!(error instanceof SchemaError) || error.status !== 404 || /-(key|value)$/.test(subject)) throw error
-    const advice = `The values of a topic have a subject such as ${subject}-value. \`ottla schema ls\` lists all subjects`
+    const advice = `A topic's value schema is registered under a subject such as ${subject}-value. List subjects with \`ottla schema ls\``
     throw new CliError(`${error.message}. ${advice}`, { exitCode: 3 })
   }
 }

@@ -67,9 +67,9 @@ export async function sampleTopic(
     ...(signal.aborted || bytes >= MAX_SAMPLE_BYTES
       ? [`the limit of 30 s or 64 MiB was reached after ${pluralize(records, 'record')}`]
       : []),
-    ...(undecoded > 0 ? [`left out ${pluralize(undecoded, 'value')} that cannot be decoded, or above 1 MiB`] : []),
+    ...(undecoded > 0 ? [`skipped ${pluralize(undecoded, 'value')} that could not be decoded or exceeded 1 MiB`] : []),
     ...(scans.key.isFull || scans.value.isFull
-      ? ['the records have too many different fields. Some are left out']
+      ? ['the records have too many distinct fields, so some were omitted']
       : []),
   ]
   const findings = { key: scans.key.findings(), value: scans.value.findings() }
@@ -132,7 +132,7 @@ class RecordScanner {
     if (result.kind === 'lookup-failed' && isLikelySchema(schemaRef)) {
       const { status, retriable, message } = result.error
       if (retriable || (status !== null && status !== 404)) {
-        this.failure = `${message}. Name the registry with --registry URL`
+        this.failure = `${message}. Specify the registry with --registry URL`
       }
     }
     return result.kind === 'decoded'

@@ -13,9 +13,9 @@ export const FILE_HELP = 'a file that ends with .avsc (Avro), .json (JSON Schema
 
 export async function readSchemaFile(file: string): Promise<Required<Pick<StoredVersion, 'schema' | 'schemaType'>>> {
   const schemaType = SCHEMA_TYPE_BY_EXTENSION[extname(file)]
-  if (schemaType === undefined) throw new CliError(`${file}: write ${FILE_HELP}`, { exitCode: 2 })
+  if (schemaType === undefined) throw new CliError(`${file}: expected ${FILE_HELP}`, { exitCode: 2 })
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    throw new CliError(`${file}: ${error.code === 'ENOENT' ? 'there is no such file' : error.message}`, {
+    throw new CliError(`${file}: ${error.code === 'ENOENT' ? 'no such file' : error.message}`, {
       cause: error,
     })
   })

@@ -60,7 +60,7 @@ export class SchemaRecords {
     } else if (kind === 'malformed') {
       note(`Some records are shown as bytes, because they do not match their schema: ${error.message}`)
     } else {
-      note(`Some records seem to have a schema, but ${error.message}. Name the registry with --registry URL.`)
+      note(`Some records seem to have a schema, but ${error.message}. Specify the registry with --registry URL.`)
     }
   }
 }

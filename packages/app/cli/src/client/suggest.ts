@@ -21,7 +21,7 @@ export async function withTopicSuggestions<T>(kafka: Kafka, work: () => Promise<
     }
     throw notFoundError(
       error,
-      `there is no topic "${topic}"`,
+      `topic "${topic}" does not exist`,
       topic,
       topics.map(({ name }) => name),
       'topic ls',
@@ -38,7 +38,7 @@ export async function withGroupSuggestions<T>(kafka: Kafka, groupId: string, wor
     const groups = await kafka.admin().groups.list()
     throw notFoundError(
       error,
-      `there is no group "${groupId}"`,
+      `group "${groupId}" does not exist`,
       groupId,
       groups.map((one) => one.groupId),
       'group ls',
@@ -53,7 +53,7 @@ export async function withTransactionSuggestions<T>(kafka: Kafka, id: string, wo
   } catch (error) {
     if ((error as KafkaError).code !== 'TRANSACTIONAL_ID_NOT_FOUND') throw error
     const ids = (await kafka.admin().transactions.list()).map((one) => one.transactionalId)
-    throw notFoundError(error, `there is no transactional id "${id}"`, id, ids, 'txn ls')
+    throw notFoundError(error, `transactional id "${id}" does not exist`, id, ids, 'txn ls')
   }
 }
 
@@ -62,7 +62,7 @@ export async function rejectMisspelledConfigs(keys: readonly string[]): Promise<
   const { topicConfigs } = await import('@ottla/metadata')
   for (const key of keys) {
     const advice = topicConfigs.has(key) ? null : didYouMean(key, [...topicConfigs.keys()])
-    if (advice !== null) throw new CliError(`a topic has no config "${key}". ${advice}`, { exitCode: 2 })
+    if (advice !== null) throw new CliError(`unknown topic config "${key}". ${advice}`, { exitCode: 2 })
   }
 }
 
@@ -73,6 +73,6 @@ function notFoundError(
   names: readonly string[],
   list: string,
 ): CliError {
-  const advice = didYouMean(unknownName, names) ?? `\`ottla ${list}\` lists all of them.`
+  const advice = didYouMean(unknownName, names) ?? `List them with \`ottla ${list}\`.`
   return new CliError(`${what}. ${advice}`, { cause: errorText(error), exitCode: exitCodeOf(error) })
 }

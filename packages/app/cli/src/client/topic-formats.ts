@@ -35,7 +35,9 @@ export async function formatsOf(topics: readonly string[], options: Options): Pr
   const formats = new Map<string, TopicFormat>()
   for (const topic of topics) {
     const format = await formatOf(topic, sources)
-    const why = isWorkerCluster ? 'it has no records that you may read' : 'name the brokers of the worker with -b'
+    const why = isWorkerCluster
+      ? 'it has no records that you are authorized to read'
+      : "specify the worker's brokers with -b"
     if (format !== null) {
       formats.set(topic, format)
     } else {

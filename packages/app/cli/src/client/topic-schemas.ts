@@ -154,7 +154,7 @@ async function encoderOf(
   // With --raw, a secret would be sent as plain text.
   const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
   const remedy =
-    isProtobuf(schema) && part === 'value' ? `For another message of the file, add --message NAME. ${raw}` : raw
+    isProtobuf(schema) && part === 'value' ? `To select another message type, add --message NAME. ${raw}` : raw
   let deadLetters: Producer | undefined
   const sendDeadLetter: RuleContext['sendDeadLetter'] = ({ topic: to, ...letter }) => {
     deadLetters ??= kafka.producer()
@@ -170,13 +170,13 @@ async function encoderOf(
       })
     } catch (error) {
       if (error instanceof SchemaError) {
-        throw new CliError(`the ${part} is not sent: ${error.message}`, {
+        throw new CliError(`the ${part} was not sent: ${error.message}`, {
           exitCode: error instanceof RuleError ? 2 : 1,
         })
       }
       const hint = text === '' && part === 'value' ? 'For tombstones, add -Z' : remedy
-      const reason = error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message
-      throw new CliError(`the ${part} does not fit the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })
+      const reason = error instanceof SyntaxError ? 'it is not valid JSON' : (error as Error).message
+      throw new CliError(`the ${part} does not match the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })
     }
   }
   return { encode, known, columns }
@@ -220,7 +220,7 @@ function hasSchemaId({ value, headers }: ConsumerRecord): boolean {
 
 function throwMissingRegistry(topic: string): never {
   throw new CliError(
-    `the records of ${topic} seem to have a schema. Name its registry with --registry URL. ${RAW_FLAG_HINT}`,
+    `the records of ${topic} seem to have a schema. Specify its registry with --registry URL. ${RAW_FLAG_HINT}`,
     {
       exitCode: 2,
     },

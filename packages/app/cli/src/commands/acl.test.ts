@@ -33,13 +33,13 @@ it('adds, shows and deletes ACLs', async () => {
   ])
   expect(await run('acl', 'delete', ...carol)).toMatchObject({
     code: 3,
-    err: 'ottla: There is no ACL "allow carol read topic orders".\n',
+    err: 'ottla: ACL "allow carol read topic orders" does not exist.\n',
   })
 })
 
 it.each([
   [['read'], 'Add --topic, --group, --transactional-id or --cluster.'],
-  [['write', '--group', 'a'], '--group has no operation "write". It has read, delete, describe'],
+  [['write', '--group', 'a'], 'invalid operation "write" for --group. Valid operations: read, delete, describe'],
   [['read', '--topic', 'a', '--deny', '--host', 'example.com'], '--host example.com would match no client.'],
 ])('rejects %j', async (args, text) => {
   const { code, err } = await run('acl', 'add', '--user', 'carol', ...args)

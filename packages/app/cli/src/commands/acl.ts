@@ -72,7 +72,7 @@ Examples:
       await withKafka(options, async (kafka) => {
         for (const one of aclsToDelete) {
           const deleted = await kafka.admin().acls.delete(one)
-          if (deleted.length === 0) throw new CliError(`There is no ACL "${formatAcl(one)}".`, { exitCode: 3 })
+          if (deleted.length === 0) throw new CliError(`ACL "${formatAcl(one)}" does not exist.`, { exitCode: 3 })
           print(`deleted: ${formatAcl(one)}\n`)
         }
       })
@@ -101,7 +101,7 @@ function aclsOf(operations: readonly string[], options: AclOptions): Acl[] {
   }
   const resources = (Object.keys(names) as Resource[]).filter((resource) => names[resource] !== undefined)
   if (resources.length === 0) {
-    throw new CliError('For what? Add --topic, --group, --transactional-id or --cluster.', { exitCode: 2 })
+    throw new CliError('No resource specified. Add --topic, --group, --transactional-id or --cluster.', { exitCode: 2 })
   }
   return resources.flatMap((resource) =>
     operations.map((operation) => ({
@@ -119,7 +119,7 @@ function aclsOf(operations: readonly string[], options: AclOptions): Acl[] {
 /** Brokers store an ACL with a host name, but it matches no client, so it would deny nothing. */
 function checkHost(host: string): void {
   if (host === '*' || parseIpNetwork(host) !== null) return
-  const advice = 'Write an IP address, or a network such as 10.0.0.0/8.'
+  const advice = 'Specify an IP address, or a network such as 10.0.0.0/8.'
   throw new CliError(`--host ${host} would match no client. ${advice}`, { exitCode: 2 })
 }
 
@@ -127,5 +127,7 @@ function operationOf(resource: Resource, text: string): Operation {
   const known: readonly Operation[] = ACL_OPERATIONS[resource]
   const found = known.find((one) => one === text.toLowerCase())
   if (found !== undefined) return found
-  throw new CliError(`--${resource} has no operation "${text}". It has ${known.join(', ')}.`, { exitCode: 2 })
+  throw new CliError(`invalid operation "${text}" for --${resource}. Valid operations: ${known.join(', ')}.`, {
+    exitCode: 2,
+  })
 }

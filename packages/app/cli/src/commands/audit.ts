@@ -49,7 +49,7 @@ async function run(kafka: Kafka, options: Options): Promise<void> {
   const times = { sinceMs: parseTimestampMs(since), untilMs: until === undefined ? undefined : parseTimestampMs(until) }
   const auditTopic = options.auditTopic ?? (await auditTopicOf(kafka).catch(rethrowWithHint))
   if (auditTopic === null) {
-    throw new CliError('the brokers keep no audit log in a topic. Set ottla.audit.topic, or run `ottla dev --audit`')
+    throw new CliError('no audit topic is configured. Set ottla.audit.topic, or run `ottla dev --audit`')
   }
   const principal = user === undefined || /^\w+:/.test(user) ? user : `User:${user}`
   const query: AuditQuery = { auditTopic, topic, principal, ...times }
@@ -75,9 +75,12 @@ async function run(kafka: Kafka, options: Options): Promise<void> {
 
 function rethrowWithHint(error: unknown): never {
   if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
-  throw new CliError('finding the audit topic needs DESCRIBE_CONFIGS for the cluster. Name it with --audit-topic', {
-    exitCode: 4,
-  })
+  throw new CliError(
+    'finding the audit topic requires DESCRIBE_CONFIGS on the cluster. Specify the topic with --audit-topic',
+    {
+      exitCode: 4,
+    },
+  )
 }
 
 function parseTimestampMs(text: string): number {

@@ -74,7 +74,7 @@ it('old records stay decryptable after the key topic is recreated, until their k
   const [first] = JSON.parse(await output('backup', 'list', backup, '-o', 'json')) as [{ atMs: number }]
   expect(await restoredCards(backup, 1, '--at', new Date(first.atMs).toISOString())).toEqual(["ada's card"])
   expect(await restoredCards(backup, 1, '--key-generation', '1')).toEqual(["ada's card"])
-  await expect(restoredCards(backup, 1)).rejects.toThrow('is not a ciphertext with a key')
+  await expect(restoredCards(backup, 1)).rejects.toThrow('was not encrypted with a key')
   expect((await run('backup', 'verify', backup)).err).toContain(`has lost 1 encryption key of ${DEKS}`)
 
   const [lost, ...current] = await listKeys(backup)

@@ -38,7 +38,7 @@ it('restores records, schemas and connectors, which resume at their offsets', as
     expect(await output('topic', 'describe', 'lines', ...at)).toMatch(/\nlast backup \S+ ago, to \S+backup\n/)
   }
   expect(JSON.parse(await output('backup', 'list', url, '-o', 'json'))).toMatchObject([{ run: 1, warnings: [] }])
-  expect((await run('backup', 'verify', url)).err).toContain('The backup is whole: 1 run')
+  expect((await run('backup', 'verify', url)).err).toContain('The backup is intact: 1 run')
 
   await using target = await startKafka({ registry: true })
   const at = ['-b', target.bootstrapServers]
@@ -68,7 +68,7 @@ it('reports a wrong URL before it needs a cluster', async () => {
   expect((await run('backup', 'create', 's3://key:secret@bucket/x', '-b', '127.0.0.1:1')).err).toContain(
     'Set AWS_ACCESS_KEY_ID',
   )
-  expect((await run('backup', 'verify', scratchDir())).err).toContain('has no backup. Check the bucket and the prefix')
+  expect((await run('backup', 'verify', scratchDir())).err).toContain('Check the bucket and the prefix')
 })
 
 it('restores into a cluster with an audit log, unless the backup has a topic of that name', async () => {

@@ -174,7 +174,7 @@ async function restore(url: string, options: RestoreOptions): Promise<void> {
   const what = `${pluralize(result.topics, 'topic')} as of ${iso(result.atMs)}`
   failIfIncomplete(`the restore of ${what} has finished, but is incomplete`, result.problems)
   if (result.wasComplete) {
-    note(`Nothing was changed: an earlier restore has restored ${what}.`)
+    note(`Nothing was changed: an earlier run already restored ${what}.`)
   } else if (result.uncertainties.length > 0) {
     note(`The restore of ${what} has finished, but may not be exact. See the warnings above.`)
   } else {
@@ -195,7 +195,7 @@ async function verify(url: string, { throttle }: { throttle?: number }): Promise
   for (const run of incomplete) note(`Warning: run ${run.run} is incomplete: ${run.problems.join('; ')}.`)
   failIfIncomplete('all objects are intact, but the last run is incomplete', last.problems)
   const verdict =
-    incomplete.length === 0 ? 'The backup is whole' : 'All objects are intact, and the last run is complete'
+    incomplete.length === 0 ? 'The backup is intact' : 'All objects are intact, and the last run is complete'
   note(`${verdict}: ${pluralize(runs.length, 'run')}, up to ${iso(last.atMs)}.`)
 }
 

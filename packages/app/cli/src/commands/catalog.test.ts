@@ -68,10 +68,10 @@ it('the commands follow the ACLs of each topic', async () => {
   expect(await output('topic', 'catalog')).not.toContain('secret')
   expect(await output('asyncapi', '--no-schemas')).not.toContain('secret')
   expect((await run('topic', 'catalog', 'secret')).code).toBe(4)
-  expect((await run('topic', 'catalog', 'open', '--owner', 'me')).err).toContain('ALTER_CONFIGS for the topic open')
+  expect((await run('topic', 'catalog', 'open', '--owner', 'me')).err).toContain('ALTER_CONFIGS on the topic open')
   expect(await listed('open')).toMatchObject([{ owner: 'team' }])
   await deny('_ottla_catalog', 'read')
-  expect((await run('topic', 'catalog')).err).toContain('READ for the topic _ottla_catalog')
+  expect((await run('topic', 'catalog')).err).toContain('READ on the topic _ottla_catalog')
 })
 
 it('schema check fails on a breaking change, and names the groups that read the topic', async () => {

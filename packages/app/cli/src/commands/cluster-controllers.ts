@@ -26,7 +26,7 @@ export function addControllerCommands(command: Command): void {
       .option('--dry-run', 'show the changes without applying them')
       .option('-y, --yes', 'do not ask for confirmation')
       .action(async (id: string, options: Options) => {
-        if (!/^\d+$/.test(id)) throw new CliError(`${id} is not a node id`, { exitCode: 2 })
+        if (!/^\d+$/.test(id)) throw new CliError(`invalid node id ${id}`, { exitCode: 2 })
         await withKafka(options, async (kafka) => await run(kafka, Number(id), options))
       })
   add('add-controller', 'adds a running controller to the voters, or adds it back after a disk loss', addController)
@@ -65,7 +65,7 @@ async function addController(kafka: Kafka, id: number, options: Options): Promis
   }
   print(`Controller ${id} at ${formatAddress(address)} with the directory ${added.directoryId} will be a voter.\n`)
   showVoters(quorum, [...quorum.voters.filter((voter) => voter !== existingVoter), added])
-  if (!(await confirmChange(`controller ${id} will vote`, options))) return
+  if (!(await confirmChange(`controller ${id} will become a voter`, options))) return
   if (existingVoter !== undefined) await cluster.removeVoter(existingVoter)
   // If the controller has more listeners, it reports them itself as soon as it is a voter.
   const names = quorum.voters.find(({ nodeId }) => nodeId === quorum.leaderId)?.endpoints ?? []
@@ -78,7 +78,7 @@ async function removeController(kafka: Kafka, id: number, options: Options): Pro
   const quorum = await dynamicQuorum(kafka)
   const removed = quorum.voters.find(({ nodeId }) => nodeId === id)
   if (removed === undefined) {
-    throw new CliError(`controller ${id} is not a voter. \`ottla cluster quorum\` shows all`, { exitCode: 3 })
+    throw new CliError(`controller ${id} is not a voter. List voters with \`ottla cluster quorum\``, { exitCode: 3 })
   }
   print(`The voter ${id} with the directory ${removed.directoryId} will be removed.\n`)
   showVoters(
@@ -100,7 +100,7 @@ async function removeNode(kafka: Kafka, id: number, options: Options): Promise<v
   const voter = quorum.voters.find(({ nodeId }) => nodeId === id)
   await requireDrained(kafka, id)
   if (broker === undefined && voter === undefined) {
-    throw new CliError(`there is no node ${id}. \`ottla cluster info\` shows all`, { exitCode: 3 })
+    throw new CliError(`node ${id} not found. List nodes with \`ottla cluster info\``, { exitCode: 3 })
   }
   const isRunning = broker?.isFenced === false || !(await stopsFetching(kafka, id))
   if (isRunning) throw new CliError(`node ${id} is running. Stop it first, so that it cannot join again`)
@@ -170,7 +170,7 @@ export async function describeQuorum(kafka: Kafka): Promise<Quorum> {
     if (!(error instanceof KafkaError) || error.code !== 'REQUEST_TIMED_OUT') throw error
     const advice =
       'Start a majority of the controllers. If their disks are lost, see `ottla storage recover-quorum --help`'
-    throw new CliError(`no active controller responds. ${advice}`, { cause: error, exitCode: 6 })
+    throw new CliError(`cannot reach an active controller. ${advice}`, { cause: error, exitCode: 6 })
   }
 }
 
@@ -199,5 +199,5 @@ async function dynamicQuorum(kafka: Kafka): Promise<Quorum> {
 async function rejectBrokerOnlyNode(kafka: Kafka, id: number): Promise<void> {
   const { brokers } = await kafka.admin().cluster.describe()
   if (brokers.every((broker) => broker.id !== id) || (await controllersAmong(kafka.admin(), [id])).length > 0) return
-  throw new CliError(`node ${id} is only a broker, or you may not read its process.roles (DESCRIBE_CONFIGS)`)
+  throw new CliError(`node ${id} is not a controller, or you lack DESCRIBE_CONFIGS to read its process.roles`)
 }

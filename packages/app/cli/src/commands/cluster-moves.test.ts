@@ -70,7 +70,7 @@ describe('ottla cluster rebalance and drain', () => {
     expect((await load())[1]).toEqual([0, 0])
     expect(await run('cluster', 'drain', '7')).toMatchObject({
       code: 3,
-      err: 'ottla: there is no broker 7. `ottla cluster info` shows all\n',
+      err: 'ottla: broker 7 not found. List brokers with `ottla cluster info`\n',
     })
   })
 

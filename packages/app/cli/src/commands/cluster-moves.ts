@@ -49,7 +49,7 @@ export function addDrain(command: Command): void {
         const isKnown =
           brokers.some((broker) => broker.id === id) || partitions.some((one) => one.replicas.includes(id))
         if (!isKnown) {
-          throw new CliError(`there is no broker ${text}. \`ottla cluster info\` shows all`, { exitCode: 3 })
+          throw new CliError(`broker ${text} not found. List brokers with \`ottla cluster info\``, { exitCode: 3 })
         }
         return planDrain(liveBrokers(brokers), partitions, id)
       })
@@ -172,7 +172,7 @@ function liveBrokers(brokers: Brokers): Brokers {
 function parseThrottle(text: string): number | null {
   const megabytes = Number(text)
   if (text.trim() === '' || !(megabytes >= 0)) {
-    throw new CliError(`--throttle ${text}: write a number of megabytes per second`, { exitCode: 2 })
+    throw new CliError(`--throttle ${text}: expected a number of megabytes per second`, { exitCode: 2 })
   }
   return megabytes === 0 ? null : Math.ceil(megabytes * 1e6)
 }

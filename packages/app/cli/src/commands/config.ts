@@ -97,5 +97,5 @@ async function change(
 function unknownKey(key: string, { type }: ConfigResource, known: readonly string[]): CliError {
   const close = similar(key, known)
   const advice = close.length === 0 ? `--all shows all keys.` : `Did you mean ${close.join(' or ')}?`
-  return new CliError(`a ${type} has no config "${key}". ${advice}`, { exitCode: 2 })
+  return new CliError(`unknown ${type} config "${key}". ${advice}`, { exitCode: 2 })
 }

@@ -80,7 +80,7 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
   const config = { ...(options.file === undefined ? {} : await readSettingsFile(options.file)), ...settings }
   if (Object.keys(config).length === 0) {
     throw new CliError(
-      `there is no file ${name}, and a connector with this name needs settings. \`ottla connect create --help\` has examples`,
+      `file ${name} does not exist, and no connector settings were given. See \`ottla connect create --help\` for examples`,
       { exitCode: 2 },
     )
   }
@@ -204,7 +204,7 @@ function parseNameList(text: string): readonly string[] {
 
 function parseSetting(text: string): [string, string] {
   const at = text.indexOf('=')
-  if (at < 1) throw new CliError(`"${text}" is not a setting. Write key=value`, { exitCode: 2 })
+  if (at < 1) throw new CliError(`invalid setting "${text}". Expected key=value`, { exitCode: 2 })
   return [text.slice(0, at), text.slice(at + 1)]
 }
 

@@ -43,7 +43,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const login = await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users, options.trustedProxies)
   if (login === null && !isLoopback(host) && options.allowPlaintext !== true) {
     throw new CliError(
-      `anyone who can reach ${host} could run connectors: name the users with --users, or use --allow-plaintext`,
+      `anyone who can reach ${host} could run connectors: require authentication with --users, or use --allow-plaintext`,
       { exitCode: 2 },
     )
   }
@@ -79,6 +79,6 @@ function parsePort(text = ''): number | undefined {
 /** Parses the first entry of `listeners`, such as `http://:8083`. An empty host means loopback. */
 function parseListener(listeners = `http://:${CONNECT_PORT}`): { host: string; port: number; hasTls: boolean } {
   const [, scheme, host, port] = /^\s*(https?):\/\/(\[[^\]]*\]|[^:,]*):(\d+)\s*(?:,|$)/i.exec(listeners) ?? []
-  if (port === undefined) throw new CliError(`listeners=${listeners}: write it as http://HOST:PORT`, { exitCode: 2 })
+  if (port === undefined) throw new CliError(`listeners=${listeners}: expected http://HOST:PORT`, { exitCode: 2 })
   return { host: host!.replace(/^\[|\]$/g, '') || HOST, port: Number(port), hasTls: scheme!.toLowerCase() === 'https' }
 }

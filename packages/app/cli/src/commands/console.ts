@@ -110,7 +110,7 @@ async function serveConsole(options: ConsoleOptions): Promise<void> {
 function rejectUnprotectedClusters(chosen: readonly ChosenCluster[], clients: readonly KafkaOptions[]): void {
   const unprotected = chosen.find(({ oidc }, at) => oidc === null && !hasCredentials(clients[at]!))
   if (unprotected === undefined) return
-  const message = `cluster ${unprotected.name} has no login, so it cannot share a console with single sign-on`
+  const message = `cluster ${unprotected.name} does not use authentication, so it cannot share a console with single sign-on`
   throw new CliError(message, { exitCode: 2 })
 }
 

@@ -77,7 +77,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options) : null
   const splitWindow = options.keyWindow === undefined ? null : keyWindowSplitter(options.keyWindow)
   let remaining = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
-  if (!(remaining > 0)) throw new CliError(`--count ${options.count}: write a positive number`, { exitCode: 2 })
+  if (!(remaining > 0)) throw new CliError(`--count ${options.count}: expected a positive number`, { exitCode: 2 })
   const selection = topics.flatMap((topic): (string | TopicPartition)[] =>
     options.partition.length === 0 ? [topic] : options.partition.map((partition) => ({ topic, partition })),
   )
@@ -119,7 +119,7 @@ async function mapSequentially<T>(values: readonly T[], change: (value: T) => Pr
 function offsetResetPolicy({ offset, partition }: ConsumeOptions): 'earliest' | 'latest' {
   if (partition.length > 0 || (offset !== 'start' && offset !== 'end')) {
     throw new CliError(
-      'with --group, -o can only be start or end, and -p is not possible because the group chooses the partitions',
+      'with --group, -o must be start or end, and -p cannot be used because the group assigns the partitions',
       { exitCode: 2 },
     )
   }

@@ -26,7 +26,7 @@ const METADATA_RETRY_MS = 20
 
 export async function devCluster(options: DevOptions): Promise<void> {
   const { brokers: count, kafkaPort, httpPort } = options
-  if (options.memory === true) throw new CliError('--memory works with one broker only. Remove --memory or --brokers')
+  if (options.memory === true) throw new CliError('--memory supports only one broker. Remove --memory or --brokers')
   const topics = options.topic.length === 0 ? [{ name: 'hello' }] : options.topic.map(parseTopicSpec)
   const applyProject = await devProject(options)
   const data = resolve(options.data ?? DEFAULT_DIR)

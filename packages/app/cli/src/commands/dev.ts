@@ -99,7 +99,7 @@ async function rethrowStartupError(error: Error, options: DevOptions, dataDir: s
   const isPortBusy = error.cause instanceof ListenError && error.cause.code === 'EADDRINUSE'
   if (!isPortBusy || dataDir === null || !(await isInUse(dataDir))) throw error
   throw new CliError(
-    `Ottla already runs here: port ${options.kafkaPort} and the data in ${displayPath(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNodeCommand(options, otherPort(options.kafkaPort))}`,
+    `Ottla is already running here: port ${options.kafkaPort} and the data in ${displayPath(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNodeCommand(options, otherPort(options.kafkaPort))}`,
   )
 }
 

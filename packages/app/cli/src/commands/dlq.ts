@@ -186,7 +186,7 @@ async function redrive(kafka: Kafka, topic: string, options: RedriveCommandOptio
   if (result.redriven > 0) {
     if (toOriginal !== undefined) {
       const groups = await deadLetters.groupsOf(toOriginal)
-      const names = groups.length === 0 ? 'this user sees none' : escapeControls(groups.join(', '))
+      const names = groups.length === 0 ? 'none are visible to this user' : escapeControls(groups.join(', '))
       print(`All groups of ${toOriginal} get the records again: ${names}\n`)
     }
     const plan = `This redrives ${describeRedrive(result)}`
@@ -221,5 +221,5 @@ function ageOf(time: number | null): string | null {
 
 function parsePositiveInt(text: string): number {
   if (/^[1-9]\d*$/.test(text)) return Number(text)
-  throw new InvalidArgumentError('It must be a whole number above 0.')
+  throw new InvalidArgumentError('It must be a positive integer.')
 }

@@ -182,7 +182,7 @@ it('reports no deadline where a tombstone may not help, and lists failures', asy
     },
     { place: 'lazy' },
     { kind: 'mirrors' },
-    { kind: 'backup', state: 'failed', remains: expect.stringContaining('has no backup') as string },
+    { kind: 'backup', state: 'failed', remains: expect.stringContaining('no backup') as string },
   ])
   const ends = await Promise.all(['forever', 'lazy', 'products'].map((name) => kafka.admin().offsets.list(name, 'end')))
   expect(ends.flat().map(({ offset }) => offset)).toEqual([1, 2, 1])

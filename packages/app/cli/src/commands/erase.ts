@@ -58,7 +58,7 @@ Examples:
 }
 
 async function run(id: string, options: Options): Promise<void> {
-  if (id === '') throw new CliError('the id is empty', { exitCode: 2 })
+  if (id === '') throw new CliError('the person id must not be empty', { exitCode: 2 })
   const erasure = { id, topics: options.keysOnly === true ? null : patternOf(options.topics), backups: options.backup }
   await withKafka(options, async (kafka) => {
     const { clock } = kafka.engine.world

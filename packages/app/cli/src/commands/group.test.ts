@@ -40,12 +40,12 @@ orders 0 4 10 6 AGE - -
     )
     expect(await run('group', 'lag', '--max-time-lag', '1h')).toMatchObject({
       code: 10,
-      err: 'ottla: a time lag of more than 1h: billing\n',
+      err: 'ottla: time lag exceeds 1h: billing\n',
     })
     expect(JSON.parse(await output('group', 'lag', '-o', 'json'))).toMatchObject([{ group: 'billing', lag: 6 }])
     expect(await run('group', 'describe', 'biling')).toMatchObject({
       code: 3,
-      err: 'ottla: there is no group "biling". Did you mean billing?\n',
+      err: 'ottla: group "biling" does not exist. Did you mean billing?\n',
     })
   })
 

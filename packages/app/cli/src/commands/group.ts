@@ -155,7 +155,7 @@ export function addLag(command: Command): void {
         const laggingGroups = rows.filter(({ lagMs }) => maxLagMs !== null && lagMs !== null && lagMs > maxLagMs)
         if (laggingGroups.length === 0) return
         const names = laggingGroups.map((row) => row.group).join(', ')
-        throw new CliError(`a time lag of more than ${options.maxTimeLag}: ${names}`, { exitCode: UNHEALTHY_EXIT_CODE })
+        throw new CliError(`time lag exceeds ${options.maxTimeLag}: ${names}`, { exitCode: UNHEALTHY_EXIT_CODE })
       })
     })
 }
@@ -227,7 +227,9 @@ async function reset(
   const { groups } = kafka.admin()
   const committed = named.length > 0 ? [] : await groups.committed(groupId)
   const topics = named.length > 0 ? named : [...new Set(committed.map((one) => one.topic))]
-  if (topics.length === 0) throw new CliError(`group "${groupId}" has read no topic yet. Name one with --topic`)
+  if (topics.length === 0) {
+    throw new CliError(`group "${groupId}" has no committed offsets. Specify a topic with --topic`)
+  }
   const plan = await withTopicSuggestions(kafka, async () => await groups.planReset(groupId, topics, target))
   printResetPlan(plan)
   await warnOfStreamsState(kafka, groupId)

@@ -58,7 +58,7 @@ export function init(command: Command): void {
     .action(async ({ file }: { readonly file: string }) => {
       await writeFile(file, TEMPLATE, { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
         throw error.code === 'EEXIST'
-          ? new CliError(`${file} exists already. Edit it, or delete it first`, { exitCode: 5 })
+          ? new CliError(`${file} already exists. Edit it, or delete it first`, { exitCode: 5 })
           : error
       })
       print(`wrote ${file}\n`)

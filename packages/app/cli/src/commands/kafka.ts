@@ -33,7 +33,7 @@ export function kafka(command: Command): void {
     .action(async (name: string, args: string[]) => {
       const load = TOOLS[name]
       if (load === undefined) {
-        command.error(`error: there is no tool ${name}. The tools are: ${Object.keys(TOOLS).join(', ')}`)
+        command.error(`error: unknown tool ${name}. Available tools: ${Object.keys(TOOLS).join(', ')}`)
       }
       const tool = await load()
       if (args.some((argument) => argument === '--help' || argument === '-h')) {

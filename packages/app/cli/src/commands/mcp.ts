@@ -77,7 +77,7 @@ async function serve(options: Options): Promise<void> {
   const client = (await resolveCluster(chosen!.options)).options
   const token = process.env['OTTLA_MCP_TOKEN'] || null
   if (options.port !== undefined && token === null && hasCredentials(client)) {
-    const problem = 'With --port, every user of this machine could use your login for Kafka'
+    const problem = 'With --port, every user of this machine could use your Kafka credentials'
     throw new CliError(`${problem}. Set OTTLA_MCP_TOKEN to a secret, and give it to the agent as its bearer token`, {
       exitCode: 2,
     })

@@ -77,7 +77,7 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
       `PROFILE,BROKERS,USED\ntest,${server.bootstrapServers},yes\n`,
     )
     expect((await run('topic', 'ls', '--profile', 'prod')).err).toBe(
-      'ottla: there is no profile "prod". Existing profiles: test.\n',
+      'ottla: profile "prod" does not exist. Existing profiles: test.\n',
     )
     await output('profile', 'delete', 'test')
     const file = join(home, 'ottla', 'profiles.json')

@@ -162,5 +162,5 @@ async function measureConsume(kafka: Kafka, topic: string, limit: number): Promi
 function parsePositiveInt(option: string, text: string): number {
   const value = Number(text)
   if (Number.isSafeInteger(value) && value > 0) return value
-  throw new CliError(`${option} ${text}: write a number greater than 0`, { exitCode: 2 })
+  throw new CliError(`${option} ${text}: expected a number greater than 0`, { exitCode: 2 })
 }

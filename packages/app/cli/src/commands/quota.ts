@@ -106,7 +106,9 @@ async function alterQuotas(
 
 function entityOf({ user, client, ip }: EntityOptions): QuotaEntity {
   const given = Object.entries({ user, 'client-id': client, ip }).filter(([, name]) => name !== undefined)
-  if (given.length === 0) throw new CliError('Whose limit? Add --user, --client or --ip.', { exitCode: 2 })
+  if (given.length === 0) {
+    throw new CliError('No quota entity specified. Add --user, --client or --ip.', { exitCode: 2 })
+  }
   return Object.fromEntries(given.map(([type, name]) => [type, name === DEFAULT_ENTITY ? null : name!]))
 }
 
@@ -116,8 +118,8 @@ function keyOf(name: string): keyof typeof QUOTA_KEY_ALIASES {
   if (found !== undefined) return found[0] as keyof typeof QUOTA_KEY_ALIASES
   const known = Object.values(QUOTA_KEY_ALIASES)
   const [close] = similar(name, known)
-  const advice = close === undefined ? `The limits are ${known.join(', ')}.` : `Did you mean ${close}?`
-  throw new CliError(`There is no limit "${name}". ${advice}`, { exitCode: 2 })
+  const advice = close === undefined ? `Valid quotas: ${known.join(', ')}.` : `Did you mean ${close}?`
+  throw new CliError(`Unknown quota "${name}". ${advice}`, { exitCode: 2 })
 }
 
 function valueOf(name: string, text: string): number {
@@ -125,6 +127,6 @@ function valueOf(name: string, text: string): number {
   try {
     return parseSize(text)
   } catch {
-    throw new CliError(`${name}=${text}: write a number, for example ${name}=100 or ${name}=5MB`, { exitCode: 2 })
+    throw new CliError(`${name}=${text}: expected a number, for example ${name}=100 or ${name}=5MB`, { exitCode: 2 })
   }
 }

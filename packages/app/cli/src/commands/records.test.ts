@@ -58,17 +58,17 @@ describe('ottla produce and ottla consume', () => {
     expect(await output('consume', 'orders', '-g', 'shop', '-c', '3')).toBe('one\ntwo\n\n')
     expect(await output('consume', 'orders', '-g', 'shop', '-e')).toBe('four\n')
     expect((await run('consume', 'orders', '-g', 'shop', '-o', '5')).err).toContain(
-      'with --group, -o can only be start or end',
+      'with --group, -o must be start or end',
     )
   })
 
   it('explains wrong options', async () => {
-    expect((await run('consume', 'ordesr')).err).toBe('ottla: there is no topic "ordesr". Did you mean orders?\n')
-    expect((await run('consume', 'orders', '-f', '%q')).err).toContain('unknown %q in the format. Write one of %t')
+    expect((await run('consume', 'ordesr')).err).toBe('ottla: topic "ordesr" does not exist. Did you mean orders?\n')
+    expect((await run('consume', 'orders', '-f', '%q')).err).toContain('unknown format placeholder %q. Use one of %t')
     expect((await run('consume', 'orders', '-o', 'yesterday')).err).toContain(
-      '"yesterday" is not an offset. Write start',
+      'invalid offset "yesterday". Expected start',
     )
     expect((await typed('no colon', 'orders', '-K', ':')).err).toContain('the line "no colon" has no ":"')
-    expect((await typed('{"x":1}', 'orders', '-J')).err).toContain('each line needs a value')
+    expect((await typed('{"x":1}', 'orders', '-J')).err).toContain('each line requires a value')
   })
 })

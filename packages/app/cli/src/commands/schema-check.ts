@@ -60,7 +60,7 @@ async function refuseTopicName(name: string, options: RegistryOption): Promise<v
   const subjects = await registry.request('subjects', 'GET', '/subjects')
   const meant = subjects.filter((one) => one === `${name}-value` || one === `${name}-key`)
   if (meant.length > 0) {
-    throw new CliError(`there is no subject ${name}. Did you mean ${meant.join(' or ')}?`, { exitCode: 3 })
+    throw new CliError(`subject ${name} does not exist. Did you mean ${meant.join(' or ')}?`, { exitCode: 3 })
   }
 }
 

@@ -29,7 +29,7 @@ export function addContract(command: Command): void {
     command.command('keys').description('creates missing data keys, and rotates expired ones').argument('<subject>'),
   ).action(async (subject: string, options: RegistryOption) => {
     if (!(await createDataKeys(await registryOf(options), subject))) {
-      throw new CliError(`${subject} has no rule that encrypts`)
+      throw new CliError(`${subject} has no encryption rule`)
     }
     print(`${subject} has its data keys\n`)
   })
@@ -79,7 +79,7 @@ export async function readRuleSet(file: string): Promise<RuleSet> {
   } catch (error) {
     throw new CliError(`${file}: ${(error as Error).message}`, { exitCode: 2 })
   }
-  throw new CliError(`${file}: write ${RULES_HELP}`, { exitCode: 2 })
+  throw new CliError(`${file}: expected ${RULES_HELP}`, { exitCode: 2 })
 }
 
 async function change(registry: RegistryClient, subject: string, contract: Contract): Promise<void> {

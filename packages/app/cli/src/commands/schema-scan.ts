@@ -65,7 +65,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
       const found = await rowsOf(registry, topic, part, sample.findings[part]).catch((error: unknown): Row[] => {
         // A cluster may have no registry, and the findings are still of use.
         if (options.apply === true) fail(error)
-        else note(`warning: the tags of ${topic}-${part} are not known: ${(error as Error).message}`)
+        else note(`warning: cannot load the tags of ${topic}-${part}: ${(error as Error).message}`)
         return sample.findings[part].map((one) => ({ topic, subject: `${topic}-${part}`, ...one, state: 'not known' }))
       })
       if (options.apply !== true) rows.push(...found)
@@ -87,7 +87,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
   note(`Found ${pluralize(fields, 'field')} in ${pluralize(read, 'record')} of ${pluralize(topics.length, 'topic')}.`)
   advise(rows)
   if (failures.length > 0) {
-    throw new CliError(`the scan is not complete:\n  ${failures.map(escapeControls).join('\n  ')}`)
+    throw new CliError(`the scan is incomplete:\n  ${failures.map(escapeControls).join('\n  ')}`)
   }
 }
 

@@ -60,9 +60,9 @@ describe('ottla schema', () => {
     const types = await output('schema', 'types', 'orders-value')
     expect(types).toBe('export interface Order {\n  id: string\n  total: number\n}\n')
     const enforced = await output('schema', 'enforce', 'orders-value')
-    expect(enforced).toBe('orders-value: records that do not name one of its schemas are refused\n')
+    expect(enforced).toBe('orders-value: records that do not reference one of its schemas are rejected\n')
     await using kafka = new Kafka({ brokers, logger: 'error' })
-    const reason = 'it does not begin with the id of a schema of orders-value'
+    const reason = 'it does not begin with a schema id from orders-value'
     await vi.waitFor(async () => {
       await expect(kafka.producer().send('orders', { value: 'plain' })).rejects.toThrow(reason)
     }, 60_000)
@@ -133,11 +133,11 @@ describe('ottla produce', () => {
   it('does not write strings into a topic with a schema whose registry is unknown', async () => {
     await using kafka = new Kafka({ brokers, registry })
     await kafka.producer().send(topic('guarded', { value: avro('"int"') }), { value: 1 })
-    expect((await runWith('1', 'produce', 'guarded', '-r', 'http://127.0.0.1:1')).err).toContain('does not respond')
+    expect((await runWith('1', 'produce', 'guarded', '-r', 'http://127.0.0.1:1')).err).toContain('is not responding')
     vi.stubEnv('OTTLA_REGISTRY', undefined)
     const { err } = await runWith('1', 'produce', 'guarded')
     vi.stubEnv('OTTLA_REGISTRY', registry)
-    expect(err).toContain('Name its registry with --registry URL')
+    expect(err).toContain('Specify its registry with --registry URL')
   })
 
   it('can ask a registry for its cluster', async () => {

@@ -23,8 +23,8 @@ import { addScan } from './schema-scan.ts'
 
 /** Describes each level of broker-side schema validation. */
 const ENFORCEMENT: Readonly<Record<string, string>> = {
-  id: 'records that do not name one of its schemas are refused',
-  value: 'records that do not fit one of its schemas, or that break one of its rules, are refused',
+  id: 'records that do not reference one of its schemas are rejected',
+  value: 'records that do not match one of its schemas, or that violate one of its rules, are rejected',
   off: 'all records are accepted',
 }
 

@@ -76,7 +76,7 @@ async function makeNewDir(dir: string): Promise<void> {
     await mkdir(dir, { mode: 0o700 })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    throw new CliError(`${dir} exists already and will not be overwritten: choose another directory with --dir`, {
+    throw new CliError(`${dir} already exists and will not be overwritten: choose another directory with --dir`, {
       exitCode: 5,
     })
   }

@@ -42,7 +42,7 @@ describe.each([
   ['sql server', '/query', { method: 'POST', body: '{"ksql":"select * from orders;"}' }],
 ])('ottla %s', { timeout: 60_000 }, (command, path, request) => {
   it.each([
-    [[], /may not be read|permission/],
+    [[], /is not accessible|permission/],
     [['--share-registry-login'], /SECRET_SYMBOL/],
   ])('lends its registry login to callers only on request: %j', async (flags, expected) => {
     const service = new Ottla([...command.split(' '), '--config', await startSecuredCluster(), '--port=0', ...flags])

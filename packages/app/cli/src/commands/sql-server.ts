@@ -80,7 +80,7 @@ function settingsOf(given: readonly string[]): Partial<Record<(typeof LIMITS)[ke
   return Object.fromEntries(
     Array.from(parseKeyValues('--set', given), ([key, value]) => {
       if (!Object.hasOwn(LIMITS, key)) {
-        throw new CliError(`there is no setting ${key}, only ${Object.keys(LIMITS).join(', ')}`, { exitCode: 2 })
+        throw new CliError(`unknown setting ${key}. Valid settings: ${Object.keys(LIMITS).join(', ')}`, { exitCode: 2 })
       }
       const isDisabled = key === 'num.standby.replicas' && value === '0'
       if (!isDisabled && !/^[1-9]\d{0,14}$/.test(value)) {

@@ -50,13 +50,13 @@ it('sorts the existing rows', async () => {
   const query = 'select total from web-orders order by total desc'
   expect(await output('sql', '-e', `${query} limit 1`)).toBe('{"total":200}\n')
   expect(await output('sql', '-e', query)).toBe('{"total":200}\n{"total":150}\n{"total":12}\n')
-  expect((await run('sql', `${query} emit changes`)).err).toContain('leave out "emit changes"')
+  expect((await run('sql', `${query} emit changes`)).err).toContain('omit "emit changes"')
 })
 
 it('shows the topics, and names an unknown aggregate', async () => {
   expect(await output('sql', 'SHOW TOPICS;')).toContain('{"name":"web-orders","partitions":')
   const { err } = await run('sql', 'select array_agg(total) from web-orders group by region')
-  expect(err).toContain('there is no function array_agg')
+  expect(err).toContain('function array_agg does not exist')
 })
 
 it('joins topics', async () => {
@@ -74,7 +74,7 @@ it('says why there is no result', async () => {
     'none of 3 records of web-orders matches\n',
   )
   expect((await run('sql', 'select * from web-order')).err).toBe(
-    'ottla: there is no topic "web-order". Did you mean web-orders?\n',
+    'ottla: topic "web-order" does not exist. Did you mean web-orders?\n',
   )
   expect((await run('sql', 'select totl from web-orders')).err).toContain(
     'unknown column `totl`. web-orders has: region, total',
@@ -101,8 +101,8 @@ it('runs a script from a file, and names the statement that fails', async () => 
 }, 60_000)
 
 it('deletes only topics that a query created', async () => {
-  expect((await run('sql', 'drop table web-orders delete topic')).err).toContain('add --yes if you are sure')
-  expect((await run('sql', '--yes', 'drop table web-orders')).err).toContain('no query has made web-orders')
+  expect((await run('sql', 'drop table web-orders delete topic')).err).toContain('add --yes to confirm')
+  expect((await run('sql', '--yes', 'drop table web-orders')).err).toContain('web-orders was not created by a query')
 })
 
 it('leaves a persistent query on the server, but never on that of another cluster', async () => {

@@ -100,7 +100,7 @@ function addServer(parent: Command): void {
     .option('--set <key=value>', 'set a limit, such as max.persistent.queries=200; may be repeated', collect, [])
     .action(async (options: SqlServerOptions) => {
       if (parent.options.some((one) => parent.getOptionValueSource(one.attributeName()) === 'cli')) {
-        throw new CliError('write the options after `server`', { exitCode: 2 })
+        throw new CliError('options must follow `server`', { exitCode: 2 })
       }
       await (await import('./sql-server.ts')).runSqlServer(options)
     })
@@ -109,7 +109,7 @@ function addServer(parent: Command): void {
 async function run(given: string | undefined, options: SqlOptions): Promise<void> {
   const isPrompt = given === undefined && options.file === undefined && process.stdin.isTTY && process.stdout.isTTY
   const statements = isPrompt ? null : parseScript(await readScript(given, options))
-  if (statements?.length === 0) throw new CliError('there is no statement', { exitCode: 2 })
+  if (statements?.length === 0) throw new CliError('no SQL statement specified', { exitCode: 2 })
   const loss = describeDataLoss(statements ?? [])
   if (loss !== null) await confirm(loss, options.yes)
   using stop = new ShutdownSignal()
@@ -339,7 +339,9 @@ async function show(query: Query, options: SqlOptions, signal: AbortSignal): Pro
 }
 
 async function readScript(given: string | undefined, { file }: SqlOptions): Promise<string> {
-  if (given !== undefined && file !== undefined) throw new CliError('give either statements or --file', { exitCode: 2 })
+  if (given !== undefined && file !== undefined) {
+    throw new CliError('specify either statements or --file, but not both', { exitCode: 2 })
+  }
   if (given !== undefined) return given
   if (file !== undefined) {
     return await readFile(file, 'utf8').catch((error: unknown) => {
@@ -347,7 +349,7 @@ async function readScript(given: string | undefined, { file }: SqlOptions): Prom
     })
   }
   if (process.stdin.isTTY) {
-    throw new CliError(`write a query, for example: ottla sql "select * from orders"`, { exitCode: 2 })
+    throw new CliError('no query specified. Example: ottla sql "select * from orders"', { exitCode: 2 })
   }
   const parts: Buffer[] = []
   for await (const part of process.stdin) parts.push(part as Buffer)

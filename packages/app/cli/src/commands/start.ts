@@ -65,7 +65,7 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
   })
   const { node, http } = running
   if (node.formatted) {
-    logger.log('info', 'the directories were empty and have been formatted', { dirs: config.logDirs.join(',') })
+    logger.log('info', 'formatted the empty log directories', { dirs: config.logDirs.join(',') })
   }
   if (config.isBroker) {
     for (const advice of replicationAdvice(config, node.broker.metadata.image)) logger.log('warn', advice)
@@ -84,7 +84,7 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
 function refuseDebugger(): void {
   if (/(^|\s)--inspect(-brk|-wait)?(=|\s|$)/.test([...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' '))) {
     throw new CliError(
-      'ottla start does not run with a debugger: remove --inspect, also from NODE_OPTIONS, or use `ottla dev`',
+      'ottla start cannot run with a debugger: remove --inspect from the command line and NODE_OPTIONS, or use `ottla dev`',
     )
   }
   // Without a listener, this signal opens the debugger.
@@ -95,14 +95,14 @@ function refuseDebugger(): void {
 function logKeys(config: BrokerConfig, logger: Logger): void {
   const { jvmOnlyKeys, obsoleteKeys, unknownKeys } = config
   if (jvmOnlyKeys.length > 0) {
-    logger.log('info', 'these keys are only for a JVM, so they are ignored', { keys: jvmOnlyKeys.join(', ') })
+    logger.log('info', 'ignoring JVM-specific configs', { keys: jvmOnlyKeys.join(', ') })
   }
   if (obsoleteKeys.length > 0) {
-    logger.log('warn', 'these keys were removed in Apache Kafka 4.0, and have no effect', {
+    logger.log('warn', 'ignoring configs that were removed in Apache Kafka 4.0', {
       keys: obsoleteKeys.join(', '),
     })
   }
-  if (unknownKeys.length > 0) logger.log('warn', 'unknown keys have no effect', { keys: unknownKeys.join(', ') })
+  if (unknownKeys.length > 0) logger.log('warn', 'ignoring unknown configs', { keys: unknownKeys.join(', ') })
 }
 
 /** Parses `ottla.http.address=host:port`. Returns null if it is not set. */

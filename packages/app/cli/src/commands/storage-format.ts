@@ -44,7 +44,9 @@ export async function formatDirectories(config: BrokerConfig, options: FormatOpt
   checkQuorum(config, options)
   const initialVoters =
     typeof options.initialControllers === 'string' ? initialVotersOf(options.initialControllers, config) : null
-  if (!/^[\w-]+$/.test(options.clusterId)) throw new CliError(`${options.clusterId} is not a cluster id`)
+  if (!/^[\w-]+$/.test(options.clusterId)) {
+    throw new CliError(`invalid cluster id ${options.clusterId}. Generate one with \`ottla storage random-uuid\``)
+  }
   const { release, levels } = featuresOf(options)
   const features = formatRecords(release, levels)
   if (features === null) throw new CliError(`unknown release version ${release}`)
@@ -125,14 +127,14 @@ function initialVotersOf(text: string, config: BrokerConfig): VoterSet {
     const directoryId = match === null ? null : parseUuid(match[4]!)
     if (match === null || directoryId === null) {
       throw new CliError(
-        `--initial-controllers ${entry}: write ID@HOST:PORT:DIRECTORY_ID, with a directory id from \`ottla storage random-uuid\``,
+        `--initial-controllers ${entry}: expected ID@HOST:PORT:DIRECTORY_ID, with a directory id from \`ottla storage random-uuid\``,
       )
     }
     const endpoints = [{ name, host: match[2]!.replace(/^\[|\]$/g, ''), port: Number(match[3]) }]
     return { id: Number(match[1]), directoryId, endpoints, kraftVersions: KRAFT_VERSIONS }
   })
   if (new Set(voters.map(({ id }) => id)).size < voters.length) {
-    throw new CliError('--initial-controllers names a node id twice')
+    throw new CliError('--initial-controllers contains a duplicate node id')
   }
   return voters.toSorted((a, b) => a.id - b.id)
 }
@@ -166,7 +168,7 @@ function releaseOf(options: FormatOptions, levels: Map<string, number>): string 
   const kraft = levels.get('kraft.version')
   if (kraft !== undefined && kraft !== (isDynamic ? 1 : 0)) {
     throw new CliError(
-      `kraft.version=${kraft} is not possible with ${isDynamic ? 'a dynamic quorum' : 'controller.quorum.voters'}`,
+      `kraft.version=${kraft} cannot be used with ${isDynamic ? 'a dynamic quorum' : 'controller.quorum.voters'}`,
     )
   }
   const version =

@@ -33,7 +33,7 @@ export async function listStrays({ config, output }: ListStraysOptions): Promise
 
 export async function removeStrays(names: readonly string[], options: RemoveStraysOptions): Promise<void> {
   const { all = false } = options
-  if (all ? names.length > 0 : names.length === 0) throw new CliError('name the directories to remove, or use --all')
+  if (all ? names.length > 0 : names.length === 0) throw new CliError('specify the directories to remove, or use --all')
   const strays = await findStrays(options.config)
   const selected = all ? strays : names.flatMap((name) => select(strays, name))
   if (selected.length === 0) return note('There are no stray directories.')

@@ -61,9 +61,12 @@ async function reset(kafka: Kafka, applicationId: string, target: ResetTarget, o
   const sources = new Set([...found.sources, ...options.inputTopic, ...options.intermediateTopic])
   // A mistyped id can be a prefix of the ids of other applications, so topic names alone are no evidence.
   if (sources.size === 0) {
-    throw new CliError(`"${applicationId}" has no offsets. If they have expired, name its inputs with --input-topic`, {
-      exitCode: 3,
-    })
+    throw new CliError(
+      `"${applicationId}" has no offsets. If they have expired, specify its input topics with --input-topic`,
+      {
+        exitCode: 3,
+      },
+    )
   }
   const plans = [...sources]
     .filter((topic) => !internal.includes(topic))
@@ -89,7 +92,7 @@ async function reset(kafka: Kafka, applicationId: string, target: ResetTarget, o
     throw error
   }
   print(`${applicationId} is reset\n`)
-  note('A Java application also needs its local state deleted, with KafkaStreams.cleanUp().')
+  note('A Java application also requires its local state deleted, with KafkaStreams.cleanUp().')
 }
 
 async function refuseWhileActive(kafka: Kafka, applicationId: string): Promise<void> {
@@ -108,7 +111,7 @@ function topicsToDelete({ candidates, internal, ambiguous }: ApplicationTopics, 
   const { internalTopic, keepTopic, inputTopic, intermediateTopic } = options
   const unknown = [...internalTopic, ...keepTopic].find((topic) => !candidates.includes(topic))
   if (unknown !== undefined) {
-    throw new CliError(`there is no topic ${unknown} that could be internal to this application`, { exitCode: 2 })
+    throw new CliError(`${unknown} is not an internal topic of this application`, { exitCode: 2 })
   }
   const kept = [...keepTopic, ...inputTopic, ...intermediateTopic]
   const undecided = [...ambiguous].filter(([topic]) => !kept.includes(topic) && !internalTopic.includes(topic))

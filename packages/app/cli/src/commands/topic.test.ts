@@ -59,14 +59,17 @@ PARTITION  LEADER  REPLICAS  IN-SYNC  START  END  RECORDS
   it('suggests corrections, and uses a distinct exit code for each kind of error', async () => {
     await output('topic', 'create', 'mistakes')
     const failures: Record<string, readonly [number, unknown]> = {
-      'topic describe mistake': [3, 'ottla: there is no topic "mistake". Did you mean mistakes?\n'],
-      'topic describe zzzzzzz': [3, 'ottla: there is no topic "zzzzzzz". `ottla topic ls` lists all of them.\n'],
+      'topic describe mistake': [3, 'ottla: topic "mistake" does not exist. Did you mean mistakes?\n'],
+      'topic describe zzzzzzz': [3, 'ottla: topic "zzzzzzz" does not exist. List them with `ottla topic ls`.\n'],
       'topic create mistakes': [5, expect.stringContaining('TOPIC_ALREADY_EXISTS')],
-      'topic delete mistakes': [2, 'ottla: This deletes mistakes with all records: add --yes if you are sure\n'],
+      'topic delete mistakes': [2, 'ottla: This deletes mistakes with all records: add --yes to confirm\n'],
       'topic creat x': [2, expect.stringContaining('Did you mean create?')],
       'topic config mistakes retention.mss=1': [2, expect.stringContaining('Did you mean retention.ms')],
-      'topic ls -X sasl.mechanisms=PLAIN': [2, 'ottla: sasl.mechanism=plain needs sasl.username and sasl.password\n'],
-      'topic ls -b 127.0.0.1:1': [7, expect.stringContaining('Nothing listens at this address')],
+      'topic ls -X sasl.mechanisms=PLAIN': [
+        2,
+        'ottla: sasl.mechanism=plain requires sasl.username and sasl.password\n',
+      ],
+      'topic ls -b 127.0.0.1:1': [7, expect.stringContaining('Nothing is listening at this address')],
     }
     for (const [args, [code, err]] of Object.entries(failures)) {
       expect(await run(...args.split(' ')), args).toMatchObject({ code, err })

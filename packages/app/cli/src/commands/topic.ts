@@ -125,7 +125,7 @@ function newTopic(name: string, options: CreateOptions): NewTopic {
 
 function parsePositiveInt(option: string, text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
-  throw new CliError(`${option} ${text}: write a number greater than 0`, { exitCode: 2 })
+  throw new CliError(`${option} ${text}: expected a number greater than 0`, { exitCode: 2 })
 }
 
 function addDescribe(command: Command): void {

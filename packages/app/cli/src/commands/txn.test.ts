@@ -16,7 +16,7 @@ it('ottla txn shows transactions and aborts one in a partition', async () => {
   expect(await output('txn', 'describe', 'billing-1')).toMatch(/Ongoing.* 1m .*orders-0/s)
   expect(await run('txn', 'describe', 'biling-1')).toMatchObject({
     code: 3,
-    err: 'ottla: there is no transactional id "biling-1". Did you mean billing-1?\n',
+    err: 'ottla: transactional id "biling-1" does not exist. Did you mean billing-1?\n',
   })
   const producers = async (): Promise<{ producerId: number }[]> =>
     JSON.parse(await output('txn', 'producers', 'orders', '-o', 'json')) as { producerId: number }[]

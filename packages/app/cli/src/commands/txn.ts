@@ -109,8 +109,10 @@ function addAbort(command: Command): void {
         const producers = await transactions.producers(at)
         const open = producers.find((one) => one.openSince !== null && String(one.producerId) === options.producer)
         if (open === undefined) {
-          const advice = `\`ottla txn producers ${topic}\` shows the open ones.`
-          throw new CliError(`producer ${options.producer} has no open transaction there. ${advice}`, { exitCode: 3 })
+          const advice = `List open transactions with \`ottla txn producers ${topic}\`.`
+          throw new CliError(`producer ${options.producer} has no open transaction in this partition. ${advice}`, {
+            exitCode: 3,
+          })
         }
         await confirm(
           `This aborts the transaction of producer ${open.producerId}, open since offset ${open.openSince}`,

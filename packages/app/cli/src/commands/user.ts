@@ -99,7 +99,7 @@ async function remove(name: string, options: ClusterOptions & { readonly yes?: b
 
 async function credentialsOf(kafka: Kafka, name: string): Promise<readonly ScramCredential[]> {
   const found = (await kafka.admin().users.list()).find((existing) => existing.name === name)
-  if (found === undefined) throw new CliError(`there is no SCRAM user ${name}`, { exitCode: 3 })
+  if (found === undefined) throw new CliError(`SCRAM user ${name} does not exist`, { exitCode: 3 })
   return found.credentials
 }
 
@@ -110,7 +110,9 @@ async function choosePassword({ generate, passwordStdin }: PasswordOptions): Pro
     print(`${password}\n`)
     return password
   }
-  if (passwordStdin !== true) throw new CliError('add --generate or --password-stdin', { exitCode: 2 })
+  if (passwordStdin !== true) {
+    throw new CliError('a password is required: add --generate or --password-stdin', { exitCode: 2 })
+  }
   if (process.stdin.isTTY) {
     throw new CliError('the terminal would display the password. Supply it through a pipe or a file', { exitCode: 2 })
   }

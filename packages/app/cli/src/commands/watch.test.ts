@@ -33,7 +33,7 @@ it('ottla watch reports a broker failure and recovery, and retries the webhook',
   await server.broker(3).kill()
   await watching.says('Problem: Broker 3 is down.')
   await server.broker(3).start()
-  await watching.says('Over after')
+  await watching.says('Resolved after')
   const ofBroker = (): boolean[] => received.filter(({ kind }) => kind === 'broker').map(({ isOver }) => isOver)
   await expect.poll(ofBroker, { timeout: 50_000 }).toEqual([false, true])
   watching.child.kill('SIGINT')

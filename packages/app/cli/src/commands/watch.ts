@@ -72,5 +72,5 @@ function webhookOf(text: string): Webhook {
 
 function messageOf({ text, isOver, since }: Alert): string {
   if (!isOver) return `Problem: ${text}`
-  return `Over after ${formatDuration(Date.now() - since)}: ${text}`
+  return `Resolved after ${formatDuration(Date.now() - since)}: ${text}`
 }

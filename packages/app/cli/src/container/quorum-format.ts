@@ -44,7 +44,10 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
     )
   }
   if (!(await isLocalEndpoint(config, first!))) {
-    logger.log('info', `this controller joins the quorum. A new cluster begins at ${formatAddress(first!)}`)
+    logger.log(
+      'info',
+      `this controller will join the quorum. A new cluster is bootstrapped by ${formatAddress(first!)}`,
+    )
     return JOIN
   }
   const [clock, random] = [new NodeClock(), new NodeRandom()]

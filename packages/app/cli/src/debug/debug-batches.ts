@@ -90,14 +90,14 @@ function describeBatches(bytes: Buffer): string {
     const fail = (reason: string): never => {
       throw new InputError(`batch ${batches.length} at ${position}: ${reason}`)
     }
-    if (size === CORRUPT_BATCH) fail('this is not a batch: its length or magic is not valid')
+    if (size === CORRUPT_BATCH) fail('invalid record batch: bad length or magic byte')
     const validationError = batchError(bytes, position)
     if (validationError !== null) fail(validationError)
     const batch = describeBatch(bytes, position, size, decompressionBudget)
     if (batch.error !== null) return fail(batch.error)
     decompressionBudget -= batch.decompressedBytes
     length += batch.json.length + 2 * batch.bytes.length
-    if (length > MAX_OUTPUT_LENGTH) fail('too much to print')
+    if (length > MAX_OUTPUT_LENGTH) fail('the output exceeds the size limit')
     batches.push(batch.json)
     written.push(batch.bytes)
     position += size

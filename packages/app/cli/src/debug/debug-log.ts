@@ -78,7 +78,7 @@ async function dump(path: string, write: (line: string) => void, options: DebugL
   }
   const { size } = await stat(path)
   if (size > MAX_BUFFERED_FILE_BYTES) {
-    throw new DebugLogError(`${path} has ${size} bytes: more than ${MAX_BUFFERED_FILE_BYTES}`)
+    throw new DebugLogError(`${path} is ${size} bytes, which exceeds the limit of ${MAX_BUFFERED_FILE_BYTES}`)
   }
   if (name.endsWith('.index')) return dumpOffsetIndex(path, write, indexOptions)
   if (name.endsWith('.timeindex')) return dumpTimeIndex(path, write, indexOptions)

@@ -56,7 +56,7 @@ function describeMessage(line: string, response: JsonObject): void {
   if (typeof hex !== 'string') throw new InputError('"hex" must be a string')
   if (hex.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(hex)) throw new InputError('"hex" must be pairs of hex digits')
   const schema = messageSchema(type)
-  if (schema === null) throw new InputError(`there is no message type ${type}`)
+  if (schema === null) throw new InputError(`unknown message type ${type}`)
   const message = interpret(schema, Buffer.from(hex, 'hex'), Number(version))
   if (message.rest > 0) throw new InputError(`${message.rest} extra bytes after the message`)
   const bytes = encodeJson(schema, message.json, Number(version), message.unknownTags)

@@ -36,7 +36,7 @@ function titleOf(name: string): string {
   if (name.endsWith('.log')) return `Log starting offset: ${offsetInName(name)}`
   if (name === BOOTSTRAP_SNAPSHOT) return 'KRaft bootstrap snapshot'
   const match = /^(\d{20})-(\d{10})\.checkpoint$/.exec(name)
-  if (match === null) throw new DebugLogError(`${name} is not the name of a snapshot`)
+  if (match === null) throw new DebugLogError(`${name} is not a valid snapshot file name`)
   return `Snapshot end offset: ${BigInt(match[1] as string)}, epoch: ${BigInt(match[2] as string)}`
 }
 

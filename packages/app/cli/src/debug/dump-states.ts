@@ -32,7 +32,7 @@ export async function dumpTxnIndex(path: string, write: Write): Promise<void> {
     )
   }
   const rest = bytes.length % TXN_ENTRY_SIZE
-  if (rest > 0) throw new DebugLogError(`Transaction index ${resolve(path)} ends with ${rest} bytes of an entry`)
+  if (rest > 0) throw new DebugLogError(`Transaction index ${resolve(path)} ends with a partial entry of ${rest} bytes`)
 }
 
 /** int16 version, uint32 CRC-32C of the rest, int32 count, then entries of 46 bytes. */
@@ -74,6 +74,8 @@ function checkSnapshot(path: string, bytes: Buffer): void {
   }
   const count = bytes.readInt32BE(SNAPSHOT_CRC_START)
   if (bytes.length !== SNAPSHOT_HEADER_SIZE + count * SNAPSHOT_ENTRY_SIZE) {
-    throw new DebugLogError(`Snapshot ${resolve(path)} says ${count} entries and has ${bytes.length} bytes`)
+    throw new DebugLogError(
+      `Snapshot ${resolve(path)} declares ${count} entries, which does not match its size of ${bytes.length} bytes`,
+    )
   }
 }

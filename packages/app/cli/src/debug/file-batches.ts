@@ -35,7 +35,7 @@ export async function fileBatchAt(file: FileWindow, position: number, name: stri
   }
   if (magic === 2 && sizeInBytes < HEADER_SIZE) {
     throw new DebugLogError(
-      `Found a batch of ${sizeInBytes} bytes at position ${position} in file ${name}: its header is cut short.`,
+      `Found a batch of ${sizeInBytes} bytes at position ${position} in file ${name}: its header is truncated.`,
     )
   }
   return { position, sizeInBytes, magic }

@@ -122,8 +122,8 @@ describe('a client that uses a missing feature', () => {
     for (let count = 0; count < 3; count++) tell({ ...client, ...transactions })
     tell({ id: '', software: 'unknown', version: 'unknown', host: '::1', feature: 'share groups', advice: 'None.' })
     expect(lines).toEqual([
-      'client "shop\\n" (apache-kafka-java 4.3.0) at 10.0.0.9 wants transactions. Remove transactional.id.',
-      'a client at ::1 wants share groups. None.',
+      'client "shop\\n" (apache-kafka-java 4.3.0) at 10.0.0.9 requested transactions. Remove transactional.id.',
+      'a client at ::1 requested share groups. None.',
     ])
     for (let count = 0; count < 2000; count++) tell({ ...client, ...transactions, id: String(count) })
     tell({ ...client, ...transactions })
@@ -135,7 +135,9 @@ describe('errors', () => {
   it('are one line if the user can repair them, and show their stack otherwise', () => {
     const disk = (code: string) =>
       Object.assign(new Error('lock /d/.lock'), { name: 'DiskError', operation: 'lock', path: '/d/.lock', code })
-    expect(errorText(disk('ELOCKED'))).toBe('/d is locked: another process, Ottla or Apache Kafka, uses this directory')
+    expect(errorText(disk('ELOCKED'))).toBe(
+      '/d is locked: another process, Ottla or Apache Kafka, is using this directory',
+    )
     expect(errorText(disk('EACCES'))).toBe('/d/.lock: permission denied')
     expect(errorText(disk('EIO'))).toBe('/d/.lock: lock failed with EIO')
     expect(errorText(disk('EROFS'))).toBe('/d/.lock: the file system is read-only')
@@ -162,6 +164,6 @@ describe('errors', () => {
       ['a', 'b=c'],
       ['d', ''],
     ])
-    expect(() => parseKeyValues('--override', ['=x'])).toThrow('--override =x: write it as key=value')
+    expect(() => parseKeyValues('--override', ['=x'])).toThrow('--override =x: expected key=value')
   })
 })

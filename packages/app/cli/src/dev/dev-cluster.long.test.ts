@@ -89,6 +89,6 @@ it('three processes: one is killed, clients continue, and Ctrl-C ends all', asyn
 })
 
 it('rejects invalid options', async () => {
-  expect(await failureOf(['dev', '--brokers', '0'])).toContain('A cluster on this machine has 1 to 9 brokers.')
-  expect(await failureOf(['dev', '--brokers', '3', '--memory'])).toContain('--memory works with one broker only')
+  expect(await failureOf(['dev', '--brokers', '0'])).toContain('A local cluster must have 1 to 9 brokers.')
+  expect(await failureOf(['dev', '--brokers', '3', '--memory'])).toContain('--memory supports only one broker')
 })

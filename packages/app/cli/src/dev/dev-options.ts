@@ -53,7 +53,7 @@ export function displayPath(path: string): string {
 /** `name` or `name:partitions`. */
 export function parseTopicSpec(text: string): TopicSpec {
   const match = /^([^:]+)(?::(\d{1,9}))?$/.exec(text)
-  if (match === null) throw new CliError(`--topic ${text}: write it as name:partitions, for example orders:6`)
+  if (match === null) throw new CliError(`--topic ${text}: expected name:partitions, for example orders:6`)
   return { name: match[1]!, ...(match[2] === undefined ? {} : { partitions: Number(match[2]) }) }
 }
 

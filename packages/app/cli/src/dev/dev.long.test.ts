@@ -205,7 +205,7 @@ describe('ottla dev', () => {
     const ended = await ottla(args)
     expect(ended).toMatchObject({ code: 1, out: '' })
     expect(ended.err).toContain(
-      `ottla: ${data}/kafka is locked: another process, Ottla or Apache Kafka, uses this directory`,
+      `ottla: ${data}/kafka is locked: another process, Ottla or Apache Kafka, is using this directory`,
     )
     expect(ended.err).toContain('start a second node: ottla dev --kafka-port 0 --data .ottla/0\n')
     running.child.kill('SIGTERM')
@@ -214,10 +214,10 @@ describe('ottla dev', () => {
 
   it('rejects invalid options', async () => {
     for (const [args, text] of [
-      [['dev', '--kafka-port', 'many'], 'A port is a number from 0 to 65535.'],
+      [['dev', '--kafka-port', 'many'], 'The port must be a number from 0 to 65535.'],
       [['dev', '--memory', '--data', 'x'], "option '--data <dir>' cannot be used with option '--memory'"],
       [['dev', '--durability', 'maybe'], 'Allowed choices are fsync, interval, os.'],
-      [['dev', '--memory', '--topic', 'a:b:c'], '--topic a:b:c: write it as name:partitions'],
+      [['dev', '--memory', '--topic', 'a:b:c'], '--topic a:b:c: expected name:partitions'],
       [['dev', '--memory', ...ANY_PORTS, '--topic', 'no good'], 'topic no good: '],
       [['nonsense'], "unknown command 'nonsense'"],
     ] as const) {

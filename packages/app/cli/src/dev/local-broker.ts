@@ -74,7 +74,7 @@ export class LocalBroker {
         this.clusterId = /cluster (\S+),/.exec(out)![1]!
         resolve()
       })
-      void this.#exited.then(() => reject(new CliError(`broker ${this.id} ended: ${lastLineOf(log)}`)))
+      void this.#exited.then(() => reject(new CliError(`broker ${this.id} exited: ${lastLineOf(log)}`)))
     })
   }
 

@@ -76,7 +76,7 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
   const { clusterId, brokers } = await kafka.admin().cluster.describe()
   const { scope } = await registry.request('clusterIds', 'GET', '/v1/metadata/id')
   if (scope.clusters['kafka-cluster'] !== clusterId) {
-    throw new CliError('the registry belongs to another cluster. Name both, with --brokers and --registry')
+    throw new CliError('the registry belongs to another cluster. Specify both --brokers and --registry')
   }
   const { topicStates } = await new Mirrors(kafka).stored()
   const mirrored = [...topicStates].filter(([, mark]) => mark.writableTopicId === undefined)

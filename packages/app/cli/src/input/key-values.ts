@@ -5,7 +5,7 @@ import { CliError } from '@ottla/host/process'
 export function parseKeyValues(option: string, entries: readonly string[]): Map<string, string> {
   const pairs = entries.map((entry): [string, string] => {
     const at = entry.indexOf('=')
-    if (at < 1) throw new CliError(`${option} ${entry}: write it as key=value`)
+    if (at < 1) throw new CliError(`${option} ${entry}: expected key=value`)
     return [entry.slice(0, at).trim(), entry.slice(at + 1).trim()]
   })
   return new Map(pairs)

@@ -3,6 +3,8 @@ import { InvalidArgumentError } from 'commander'
 /** Reads a port from the command line. */
 export function port(text: string): number {
   const value = Number(text)
-  if (!/^\d{1,5}$/.test(text) || value > 65_535) throw new InvalidArgumentError('A port is a number from 0 to 65535.')
+  if (!/^\d{1,5}$/.test(text) || value > 65_535) {
+    throw new InvalidArgumentError('The port must be a number from 0 to 65535.')
+  }
   return value
 }

@@ -104,7 +104,7 @@ export const configs: Tool = {
 function entitiesOf(options: ToolOptions): Entity[] {
   const names = options.all('entity-name', 'entity-default')
   if (names.length > options.all('entity-type').length) {
-    throw new CliError('Each entity name needs its own --entity-type')
+    throw new CliError('Each entity name requires its own --entity-type')
   }
   const entities: Entity[] = [
     ...options.all('entity-type').map((type, at) => ({ type, name: names[at] ?? null })),

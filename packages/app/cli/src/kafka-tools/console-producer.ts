@@ -49,7 +49,7 @@ export const consoleProducer: Tool = {
 function acksOf(text: string): 'all' | 1 | 0 {
   if (text === 'all' || text === '-1') return 'all'
   if (text === '1' || text === '0') return Number(text) as 0 | 1
-  throw new CliError(`acks ${text}: write all, 1 or 0`)
+  throw new CliError(`acks ${text}: expected all, 1 or 0`)
 }
 
 /**

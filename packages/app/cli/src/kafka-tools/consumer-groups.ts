@@ -245,6 +245,6 @@ function targetOf(options: ToolOptions): ResetTarget {
   const time = options.value('to-datetime')
   if (time !== undefined) return { to: new Date(/Z|[+-]\d\d:?\d\d$/.test(time) ? time : `${time}Z`) }
   throw new CliError(
-    'Option [reset-offsets] needs one of: [to-offset], [to-datetime], [to-earliest], [to-latest], [shift-by], [to-current]',
+    'Option [reset-offsets] requires one of: [to-offset], [to-datetime], [to-earliest], [to-latest], [shift-by], [to-current]',
   )
 }

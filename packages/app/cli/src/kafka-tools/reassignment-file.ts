@@ -15,7 +15,9 @@ export async function readAssignments(file: string): Promise<Assignment[]> {
   const assignments = (await readList(file, 'partitions')).map((entry): Assignment => {
     const { topic, partition, replicas, log_dirs: logDirs } = entry
     if (typeof topic !== 'string' || !isId(partition) || !Array.isArray(replicas) || !replicas.every(isId)) {
-      throw new CliError(`${file}: write each partition as {"topic": "orders", "partition": 0, "replicas": [1, 2]}`)
+      throw new CliError(
+        `${file}: each partition must have the form {"topic": "orders", "partition": 0, "replicas": [1, 2]}`,
+      )
     }
     if (replicas.length === 0 || new Set(replicas).size < replicas.length) {
       throw new CliError(`${file}: the replicas of ${topic}-${partition} are empty or contain duplicates`)
@@ -34,7 +36,7 @@ export async function readAssignments(file: string): Promise<Assignment[]> {
 
 export async function readTopics(file: string): Promise<string[]> {
   return (await readList(file, 'topics')).map(({ topic }) => {
-    if (typeof topic !== 'string') throw new CliError(`${file}: write each topic as {"topic": "orders"}`)
+    if (typeof topic !== 'string') throw new CliError(`${file}: each topic must have the form {"topic": "orders"}`)
     return topic
   })
 }
@@ -60,7 +62,7 @@ async function readList(file: string, key: string): Promise<Record<string, unkno
   }
   const list = document?.[key]
   if ((document?.['version'] ?? 1) !== 1 || !Array.isArray(list) || list.length === 0 || list.includes(null)) {
-    throw new CliError(`${file}: write {"version": 1, "${key}": [...]} with at least one entry`)
+    throw new CliError(`${file}: expected {"version": 1, "${key}": [...]} with at least one entry`)
   }
   return list as Record<string, unknown>[]
 }

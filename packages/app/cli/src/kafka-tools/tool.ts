@@ -35,7 +35,9 @@ async function jaasFileLogin(cluster: ClusterOptions): Promise<string | undefine
   if (!usesSasl || properties.has('sasl.jaas.config') || properties.has('sasl.username')) return undefined
   const entries = parseJaasFile(await readText(path))?.get('KafkaClient')
   if (entries?.length === 1) return entries[0]
-  throw new CliError(`${path} needs a well-formed KafkaClient section with one login module. Or set sasl.jaas.config`)
+  throw new CliError(
+    `${path} requires a well-formed KafkaClient section with one login module. Or set sasl.jaas.config`,
+  )
 }
 
 /**

@@ -26,7 +26,7 @@ export async function alterUser(
   const [{ type, name }] = entities as [Entity]
   const passwords = [...set, ...reset.map((key) => [key, null] as const)].filter(([key]) => SCRAM.test(key))
   if (passwords.length > 0 && (type !== 'users' || entities.length > 1 || name === '')) {
-    throw new CliError('Only a user has SCRAM passwords: write --entity-type users --entity-name NAME')
+    throw new CliError('SCRAM credentials apply only to users: specify --entity-type users --entity-name NAME')
   }
   for (const [key, value] of passwords) {
     const mechanism = key === 'SCRAM-SHA-256' ? 'scram-sha-256' : 'scram-sha-512'
@@ -47,7 +47,7 @@ export async function alterUser(
 function credential(key: string, text: string): { readonly password: string; readonly iterations: number } {
   const [, iterations, password] = /^(?:iterations=(\d+),)?password=(.*)$/s.exec(text) ?? []
   if (password === undefined) {
-    throw new CliError(`Invalid credential property ${key}: write [iterations=8192,password=...]`)
+    throw new CliError(`Invalid credential property ${key}: expected [iterations=8192,password=...]`)
   }
   return { password, iterations: Number(iterations ?? 4096) }
 }

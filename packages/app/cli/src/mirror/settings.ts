@@ -37,7 +37,7 @@ export function addSettings(command: Command): void {
   withSettings(mirrorSubcommand(command, 'create', 'mirrors the topics of another cluster', example)).action(
     async (name: string, options: SettingsOptions) => {
       const missing = (['from', 'topics'] as const).find((option) => options[option] === undefined)
-      if (missing !== undefined) throw new CliError(`add --${missing}, for example:${example}`, { exitCode: 2 })
+      if (missing !== undefined) throw new CliError(`--${missing} is required, for example:${example}`, { exitCode: 2 })
       const settings = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
       await withKafka(options, (kafka) =>
         create(kafka, name, Object.fromEntries(settings) as unknown as MirrorSettings),
@@ -47,7 +47,7 @@ export function addSettings(command: Command): void {
   withSettings(mirrorSubcommand(command, 'update', 'changes the settings of a mirror', ' --throttle 50MB')).action(
     async (name: string, options: SettingsOptions) => {
       const changes = changesOf(options)
-      if (Object.keys(changes).length === 0) throw new CliError('name a setting to change', { exitCode: 2 })
+      if (Object.keys(changes).length === 0) throw new CliError('specify a setting to change', { exitCode: 2 })
       await withKafka(options, (kafka) => new Mirrors(kafka).update(name, changes))
       print(`changed the mirror ${name}\n`)
     },

@@ -11,7 +11,7 @@ export function notServedLines(write: (text: string) => void): NonNullable<Broke
   const reported = new LruCache<string, true>({ maxSize: MAX_REPORTED })
   return ({ id, software, version, host, feature, advice }) => {
     const name = id === '' ? 'a client' : `client ${JSON.stringify(id)}`
-    const text = `${name}${software === 'unknown' ? '' : ` (${software} ${version})`} at ${host} wants ${feature}. ${advice}`
+    const text = `${name}${software === 'unknown' ? '' : ` (${software} ${version})`} at ${host} requested ${feature}. ${advice}`
     if (reported.has(text)) return
     reported.set(text, true)
     write(escapeControls(text))

@@ -127,10 +127,10 @@ describe('ottla storage', () => {
       [['--standalone', '--release-version', '9.9'], 'Unknown metadata.version 9.9'],
       [['--standalone', '--feature', 'no.such=1'], 'Unsupported feature: no.such. Supported features are: '],
       [['--standalone', '--feature', 'group.version=99'], 'No feature:group.version with feature level 99'],
-      [['--standalone', '--feature', 'group.version'], 'write it as key=value'],
-      [['--standalone', '--feature', 'kraft.version=0'], 'kraft.version=0 is not possible with a dynamic quorum'],
+      [['--standalone', '--feature', 'group.version'], 'expected key=value'],
+      [['--standalone', '--feature', 'kraft.version=0'], 'kraft.version=0 cannot be used with a dynamic quorum'],
       [['--standalone', '--no-initial-controllers'], 'use only one of --standalone and --no-initial-controllers'],
-      [['--initial-controllers', '1@127.0.0.1:9093'], 'write ID@HOST:PORT:DIRECTORY_ID'],
+      [['--initial-controllers', '1@127.0.0.1:9093'], 'expected ID@HOST:PORT:DIRECTORY_ID'],
       [['--standalone', '--add-scram', 'SCRAM-SHA-256=[name=a]'], "You must supply 'password'"],
     ] as const) {
       expect(await failureOf([...base, ...args]), args.join(' ')).toContain(text)
@@ -177,10 +177,8 @@ describe('ottla start', () => {
     running.child.kill('SIGTERM')
     const ended = await running.ended
     expect(ended.code).toBe(0)
-    expect(ended.err.match(/these keys are only for a JVM, so they are ignored keys=metric\.reporters/g)).toHaveLength(
-      1,
-    )
-    expect(ended.err.match(/unknown keys have no effect keys=no\.such\.key/g)).toHaveLength(1)
+    expect(ended.err.match(/ignoring JVM-specific configs keys=metric\.reporters/g)).toHaveLength(1)
+    expect(ended.err.match(/ignoring unknown configs keys=no\.such\.key/g)).toHaveLength(1)
   })
 
   it('S1 S7 S53: warns, opens no debugger and no Kafka Connect, and binds a listener without a host to all addresses if other machines may connect', async () => {
@@ -210,7 +208,7 @@ describe('ottla start', () => {
     await running.says('ready in')
     running.child.kill('SIGTERM')
     expect((await running.ended).err).toContain(
-      'consumer groups wait until 3 brokers run, because offsets.topic.replication.factor is 3. If the cluster has only 1 broker, add to server.properties: offsets.topic.replication.factor=1\n',
+      'consumer groups wait until 3 brokers are running, because offsets.topic.replication.factor is 3. If the cluster has only 1 broker, add to server.properties: offsets.topic.replication.factor=1\n',
     )
   })
 
@@ -220,7 +218,7 @@ describe('ottla start', () => {
     const running = new Ottla(['start', '-c', file])
     await running.says('ready in')
     running.child.kill('SIGTERM')
-    expect((await running.ended).err).toContain('have been formatted')
+    expect((await running.ended).err).toContain('formatted the empty log directories')
     rmSync(join(dir, 'logs', 'meta.properties'))
     rmSync(join(dir, 'logs', 'ottla-identity'))
     const ended = await ottla(['start', '-c', file])
@@ -253,7 +251,7 @@ describe('ottla start', () => {
       [['-c', unreadable], `${unreadable} is a directory`],
       [
         ['-c', file, '--override', 'zookeeper.connect=localhost:2181', '--override', 'process.roles='],
-        'zookeeper.connect belongs to Kafka before 4.0',
+        'zookeeper.connect is a ZooKeeper-era config',
       ],
       [['-c', file, '--override', 'node.id=2'], 'belongs to node 1, but node.id is 2'],
       [['-c', file, '--override', 'num.partitions=none'], 'num.partitions'],
@@ -261,7 +259,7 @@ describe('ottla start', () => {
         ['-c', file, '--override', 'listeners=PLAINTEXT://0.0.0.0:0,CONTROLLER://:0'],
         'ottla.allow.remote.plaintext=true',
       ],
-      [['-c', file, '--override', 'broken'], '--override broken: write it as key=value'],
+      [['-c', file, '--override', 'broken'], '--override broken: expected key=value'],
     ] as const) {
       expect(await failureOf(['start', ...args]), args.join(' ')).toContain(text)
     }

@@ -121,7 +121,9 @@ function checkHeader(names: readonly string[], stringColumns: readonly string[])
     throw inputError('the CSV header was read as a single column. Specify the separator with --delimiter')
   }
   const unknown = stringColumns.find((name) => name !== '*' && !seen.has(name))
-  if (unknown !== undefined) throw inputError(`there is no column "${unknown}". The columns are ${names.join(', ')}`)
+  if (unknown !== undefined) {
+    throw inputError(`column "${unknown}" does not exist. Available columns: ${names.join(', ')}`)
+  }
 }
 
 async function readSample(rows: AsyncIterator<ParsedRow>): Promise<ParsedRow[]> {

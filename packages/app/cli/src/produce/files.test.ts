@@ -103,12 +103,12 @@ it.each<[message: string, name: string, content: string | Buffer, args?: string]
   ['--delimiter', 'a.csv', 'a;b\n1;2'],
   ['not valid UTF-8', 'a.csv', Buffer.from('a\nMüller', 'latin1')],
   ['cannot read', 'a.csv.gz', gzipSync('a\n1\n').subarray(0, 18)],
-  ['no column "b"', 'a.csv', 'a\n1', '--string-column b'],
+  ['column "b" does not exist', 'a.csv', 'a\n1', '--string-column b'],
   ['line 3: "2026-02-30"', 'a.csv', 'a\n2026-02-28\n2026-02-30', '--timestamp-field a'],
   ['not a recognized time', 'a.csv', 'a\n202602140800', '--timestamp-field a'],
   ['begin in 1970', 'a.csv', 'a\n1969-07-20', '--timestamp-field a'],
   ['line 3, element 2: invalid JSON', 'a.json', '[\n{"a":1},\n{"a":}\n]'],
-  ['ends before the document', 'a.json', '[{"a":1},'],
+  ['unexpected end of JSON input', 'a.json', '[{"a":1},'],
   ['--format ndjson', 'a.json', '{"a":1}\n{"a":2}'],
   ['--array FIELD', 'a.json', '{"rows":[1]}'],
   ['line 3: invalid JSON', 'a.ndjson', '1\n\n{'],
@@ -197,8 +197,8 @@ it.each([
   ['AVRO', ['string', { type: 'record', name: 'Ride', fields: [{ name: 'id', type: 'int' }] }]],
 ])('does not send an invalid object as a string: %s %j', async (schemaType, schema) => {
   await register(schemaType, schema)
-  expect((await load('a.csv', 'id\nN/A', registry)).err).toContain('line 2: the value does not fit')
-  expect((await load('a.txt', '{"id":"N/A"}', registry)).err).toContain('line 1: the value does not fit')
+  expect((await load('a.csv', 'id\nN/A', registry)).err).toContain('line 2: the value does not match')
+  expect((await load('a.txt', '{"id":"N/A"}', registry)).err).toContain('line 1: the value does not match')
 })
 
 it('unquotes the strings of a JSON file, but not those of a text file', async () => {
@@ -238,11 +238,13 @@ it('rejects an empty cell of a required Protobuf field', async () => {
 it('rejects invalid base64 for a schema', async () => {
   await register('AVRO', { type: 'bytes' })
   const { err } = await load('a.txt', '{"base64":"AP8="}\n{"base64":"hello, world!"}', registry)
-  expect(err).toContain('line 2: the value does not fit')
+  expect(err).toContain('line 2: the value does not match')
 })
 
 it.each(['hello, world!', 'AP8=AP8=', 'AAAAA'])('rejects the invalid base64 %j with --json', async (base64) => {
-  expect((await load('a.txt', JSON.stringify({ value: { base64 } }), '--json')).err).toContain('is not base64')
+  expect((await load('a.txt', JSON.stringify({ value: { base64 } }), '--json')).err).toContain(
+    'contains invalid base64',
+  )
 })
 
 it('takes CSV column types from the selected Protobuf message', async () => {
@@ -265,7 +267,7 @@ it.each([
   ['ids.csv --key-field name', '"name" is missing'],
   ['ids.csv --skip 5', 'exceeds'],
   ['ids.csv -p x', 'Partitions are numbered'],
-  ['ids.csv', 'does not fit the schema'],
+  ['ids.csv', 'does not match the schema'],
 ])('creates no topic for the invalid input %s', async (command, message) => {
   await register('AVRO', { type: 'int' })
   writeFileSync(join(dir, 'ids.csv'), 'id\n1')

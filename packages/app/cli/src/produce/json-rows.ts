@@ -4,7 +4,7 @@ import { Tokenizer, TokenParser, TokenType } from '@streamparser/json'
 import { inputError, lineRows, MAX_ROW_LENGTH, type Row } from './row.ts'
 
 const GEOJSON_ARRAY = 'features'
-const ARRAY_HINT = 'Name the array with --array FIELD, or use --format ndjson for one value per line'
+const ARRAY_HINT = 'Specify the array with --array FIELD, or use --format ndjson for one value per line'
 
 export async function* ndjsonRows(chunks: AsyncIterable<string>): AsyncGenerator<Row> {
   for await (const row of lineRows(chunks)) {
@@ -54,7 +54,7 @@ class ArrayReader {
     this.#tokenizer.onToken = (token) => {
       this.#parser ??= this.#createParser(token.token === TokenType.LEFT_BRACKET)
       if (this.#parser.isEnded) {
-        throw new SyntaxError('text follows the document. For one value per line, use --format ndjson')
+        throw new SyntaxError('unexpected text after the JSON document. For one value per line, use --format ndjson')
       }
       this.#parser.write(token)
     }
@@ -77,7 +77,7 @@ class ArrayReader {
   end(): void {
     this.#parse(() => {
       this.#tokenizer.end()
-      if (this.#parser?.isEnded !== true) throw new SyntaxError('the input ends before the document does')
+      if (this.#parser?.isEnded !== true) throw new SyntaxError('unexpected end of JSON input')
     })
     if (this.#elementCount === 0 && this.#path !== undefined) {
       throw inputError(`the document contains no array elements at "${this.#path}". ${ARRAY_HINT}`)

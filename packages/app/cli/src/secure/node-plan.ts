@@ -32,7 +32,7 @@ export function planNodes(texts: readonly string[]): PlannedNode[] {
     const host = match?.[1] ?? match?.[2] ?? ''
     const port = Number(match?.[3] ?? DEFAULT_PORT)
     if (![host, ...aliases].every(isHost) || port < 1 || port > 65_533) {
-      throw new CliError(`"${text}" is not a host name: write HOST, HOST:PORT, or HOST,OTHER_NAME`, { exitCode: 2 })
+      throw new CliError(`invalid host "${text}": expected HOST, HOST:PORT or HOST,OTHER_NAME`, { exitCode: 2 })
     }
     return { id: at + 1, host, aliases, port, isController: at < controllers }
   })
@@ -40,7 +40,7 @@ export function planNodes(texts: readonly string[]): PlannedNode[] {
     nodes.flatMap(({ host, port }) => [0, 1, 2].map((portOffset) => `${host}:${port + portOffset}`)),
   )
   if (addresses.size < 3 * nodes.length) {
-    throw new CliError('two nodes have the same ports: each node uses its port and the next two', { exitCode: 2 })
+    throw new CliError('two nodes have overlapping ports: each node uses its port and the next two', { exitCode: 2 })
   }
   return nodes
 }

@@ -80,14 +80,14 @@ it('S6: keeps secrets for the owner, and overwrites nothing', async () => {
   expect(readFileSync(join(dir, '.gitignore'), 'utf8')).toBe('*\n')
   const before = readFileSync(join(dir, 'ca.pem'), 'utf8')
   const again = await run('secure', 'init', '--dir', dir)
-  expect(again).toMatchObject({ code: 5, err: expect.stringContaining('exists already') as string })
+  expect(again).toMatchObject({ code: 5, err: expect.stringContaining('already exists') as string })
   expect(readFileSync(join(dir, 'ca.pem'), 'utf8')).toBe(before)
 })
 
 it.each([
-  [['a b'], '"a b" is not a host name'],
-  [['a:65534'], 'is not a host name'],
-  [['a', 'a:9094'], 'two nodes have the same ports'],
+  [['a b'], 'invalid host "a b"'],
+  [['a:65534'], 'invalid host'],
+  [['a', 'a:9094'], 'two nodes have overlapping ports'],
   [['--user', 'a;b'], 'use letters'],
 ])('rejects %j', async (args, text) => {
   const { code, err } = await run('secure', 'init', '--dir', join(scratchDir(), 'new'), ...args)

@@ -142,7 +142,7 @@ class History {
   }
 
   #warnOnce(error: unknown): void {
-    this.#warn?.(`The history is not saved: ${(error as Error).message}`)
+    this.#warn?.(`Failed to save the history: ${(error as Error).message}`)
     this.#warn = null
   }
 }

@@ -11,6 +11,6 @@ it('ends a query that needs too much memory', async () => {
   const call = { limit: 1, signal: new AbortController().signal, checkTopic: () => {} }
   const query = "select lpad('', 10000000, 'a') as wide from notes order by n"
   await expect(selectedRows(kafka, new RegistryClient('http://127.0.0.1:1'), { X: [] }, query, call)).rejects.toThrow(
-    'too much memory',
+    'exceeded its memory',
   )
 })

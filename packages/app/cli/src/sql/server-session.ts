@@ -42,7 +42,7 @@ export async function serverFor(
     throw new CliError(`${problem}. To run the statements in this process, add --no-server`)
   }
   if (!isMissing && (mayRead || explicitUrl !== undefined)) {
-    onNote(`${problem}, so the streams and tables of this cluster are not known. Name its server with --server`)
+    onNote(`${problem}, so the streams and tables of this cluster are unknown. Specify its server with --server`)
   }
   return null
 }
@@ -56,7 +56,7 @@ async function probeServer(url: string, clusterId: string): Promise<string | nul
     const { kafkaClusterId } = await client.info(AbortSignal.timeout(STARTUP_TIMEOUT_MS))
     return kafkaClusterId === clusterId ? null : `the SQL server at ${client.url} belongs to another cluster`
   } catch (error) {
-    return error instanceof SqlServerError ? error.message : 'the SQL server does not respond'
+    return error instanceof SqlServerError ? error.message : 'the SQL server is not responding'
   }
 }
 
@@ -137,6 +137,6 @@ export class ServerSession {
 function rethrowWithHint(error: unknown): never {
   if (!(error instanceof SqlServerError)) throw error
   if (error.code === 40_001) throw new SqlError(error.message)
-  const advice = '. To send your credentials, name the server with --server. On another machine, it needs https'
+  const advice = '. To send your credentials, specify the server with --server. A remote server requires https'
   throw new CliError(error.message + (error.code === 40_100 ? advice : ''), { cause: error })
 }

@@ -14,5 +14,5 @@ it('fails a call whose result cannot be cloned, and pending calls when the other
   const pending = remote.hang()
   await expect(remote.uncloneable()).rejects.toMatchObject({ name: 'CliError' })
   endpoints[0]!.emit('disconnect')
-  await expect(pending).rejects.toThrow('the process has ended')
+  await expect(pending).rejects.toThrow('the child process has exited')
 })

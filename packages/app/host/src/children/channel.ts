@@ -14,7 +14,7 @@ export type Remote<Functions extends object> = BirpcReturn<Functions, object>
  * arrive as CliError, and pending calls reject when that process ends.
  */
 export function openChannel<Functions extends object>(endpoint: Endpoint, local: object): Remote<Functions> {
-  const close = (): void => remote.$close(new CliError('the process has ended'))
+  const close = (): void => remote.$close(new CliError('the child process has exited'))
   const remote: Remote<Functions> = createBirpc<Functions, object>(local, {
     post: (message: object) => endpoint.send!(message, undefined, undefined, (error) => error !== null && close()),
     on: (listener) => void endpoint.on('message', listener),

@@ -33,7 +33,7 @@ it('kills a child that misses its heartbeats, and starts it again without a requ
   const { child, pids, lines, tick } = service()
   await child.open()
   for (let n = 0; n < 20; n++) tick()
-  await vi.waitFor(() => expect(lines).toEqual([expect.stringContaining('console service hung')]), WAIT)
+  await vi.waitFor(() => expect(lines).toEqual([expect.stringContaining('console service process hung')]), WAIT)
   expect(await child.notReady()).toContain('hung')
   expect(() => process.kill(pids[0]!, 0)).toThrow('ESRCH')
   tick()

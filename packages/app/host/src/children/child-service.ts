@@ -83,7 +83,9 @@ export class ChildService {
 
   /** Resolves to null if the service is ready. If the child hangs, it resolves when the child is killed. */
   async notReady(): Promise<string | null> {
-    return this.#notReadyReason ?? (await this.#child?.remote.notReady().catch(() => 'the process has ended')) ?? null
+    return (
+      this.#notReadyReason ?? (await this.#child?.remote.notReady().catch(() => 'the child process has exited')) ?? null
+    )
   }
 
   async close(): Promise<void> {
@@ -139,9 +141,7 @@ export class ChildService {
     const portOrExitError = port.catch(async (error: unknown) => {
       // Wait for the exit, so that the next request starts a new child.
       const exitReason = await ended
-      throw exitReason === 'SIGKILL'
-        ? error
-        : new CliError(`the process of the ${name} service has ended (${exitReason})`)
+      throw exitReason === 'SIGKILL' ? error : new CliError(`the ${name} service process exited (${exitReason})`)
     })
     portOrExitError.catch(() => {})
     return { process: child, remote, token, port: portOrExitError, ended }
@@ -161,10 +161,10 @@ export class ChildService {
     if (this.#isClosed || this.#restartCount === null) return
     if (clock.monotonic() - startedAtMs > BACKOFF_RESET_MS) this.#restartCount = 0
     const delayMs = backoffMs(this.#restartCount++, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
-    const cause = this.#missedHeartbeats >= MAX_MISSED_HEARTBEATS ? 'hung, and was killed' : `has ended (${exitReason})`
-    this.#notReadyReason = `the process of the ${name} service ${cause}`
+    const cause = this.#missedHeartbeats >= MAX_MISSED_HEARTBEATS ? 'hung, and was killed' : `exited (${exitReason})`
+    this.#notReadyReason = `the ${name} service process ${cause}`
     const advice = name === 'connect' ? { advice: 'if a connector is the cause, start with --no-connectors' } : {}
-    logger.log('warn', `${this.#notReadyReason}; it starts again`, { delayMs, ...advice })
+    logger.log('warn', `${this.#notReadyReason}; restarting it`, { delayMs, ...advice })
     this.#restartTimer = clock.schedule(delayMs, () => void this.open().catch(() => {}))
   }
 }

@@ -9,7 +9,7 @@ import { metricsRejectionReason, rejectionReason } from './guard.ts'
 import type { HttpOptions } from './server.ts'
 
 const text = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
-const methodNotAllowed = (): Response => text(405, 'only GET and HEAD')
+const methodNotAllowed = (): Response => text(405, 'only GET and HEAD are allowed')
 
 export function renderMetrics(metrics: MetricRegistry): Response {
   return respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
@@ -20,7 +20,7 @@ export function serverListener(options: HttpOptions): RequestListener {
   const isLoopbackOnly = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const publicHosts = new Set(options.publicUrls?.map((url) => new URL(url).host))
   const app = createApp()
-  app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request has failed')))
+  app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request failed')))
   app.get('/metrics', async ({ req, env }) => {
     const { incoming } = env
     const refused = isLoopbackOnly ? metricsRejectionReason(incoming) : null
@@ -37,7 +37,7 @@ export function serverListener(options: HttpOptions): RequestListener {
     return reason === null ? text(200, 'ready') : text(503, reason)
   })
   if (fallback === undefined) {
-    app.get('*', () => text(404, 'not found; this server has /metrics, /healthz and /readyz'))
+    app.get('*', () => text(404, 'not found; this server provides /metrics, /healthz and /readyz'))
     app.notFound(methodNotAllowed)
   } else {
     for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, methodNotAllowed)

@@ -16,15 +16,16 @@ export function rejectionReason(
 ): string | null {
   const { host = '' } = headers
   if (isLoopbackOnly && !LOOPBACK.test(host)) {
-    return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}. A broker with a login behind a proxy needs ottla.http.trusted.proxies`
+    return `This page is available only on this machine. Open http://127.0.0.1 instead of http://${host.slice(0, 100)}. To serve an authenticated broker's console behind a proxy, set ottla.http.trusted.proxies`
   }
   if (allowedOrigins?.includes(headers.origin ?? '') === true || !isCrossSite({ headers })) return null
-  const advice = allowedOrigins === undefined ? '' : '. If it is yours, start the gateway with --allow-origin ORIGIN'
-  return `Another website has sent this request${advice}`
+  const advice =
+    allowedOrigins === undefined ? '' : '. To allow this origin, start the gateway with --allow-origin ORIGIN'
+  return `Cross-origin request rejected${advice}`
 }
 
 /** The check for `/metrics` on a loopback port, where Prometheus may use a machine or container name. */
 export function metricsRejectionReason({ headers: { host = '' } }: IncomingMessage): string | null {
   if (PRIVATE_HOST.test(host)) return null
-  return `The metrics are for this machine only. Ask for them at http://127.0.0.1 and not at http://${host.slice(0, 100)}`
+  return `Metrics are available only on this machine. Use http://127.0.0.1 instead of http://${host.slice(0, 100)}`
 }

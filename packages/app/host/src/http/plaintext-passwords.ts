@@ -8,8 +8,8 @@ const ALLOW_PLAINTEXT_CONFIG = 'ottla.http.allow.plaintext.passwords'
 /** The warning logged for an authenticated port that is reachable from other machines. */
 export function plaintextWarning(isAllowed: boolean): string {
   return isAllowed
-    ? `the console and /metrics take passwords over HTTP without TLS, because ${ALLOW_PLAINTEXT_CONFIG}=true: others on the network can read them`
-    : `the console and /metrics refuse other machines, because HTTP has no TLS: run a proxy with TLS on this machine, or set ${ALLOW_PLAINTEXT_CONFIG}=true`
+    ? `the console and /metrics accept passwords over HTTP without TLS, because ${ALLOW_PLAINTEXT_CONFIG}=true: others on the network can read them`
+    : `the console and /metrics reject remote clients, because HTTP is unencrypted: run a TLS proxy on this machine, or set ${ALLOW_PLAINTEXT_CONFIG}=true`
 }
 
 /** Returns null for a local connection. The response has no challenge, so browsers send no password. */

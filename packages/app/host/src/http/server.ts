@@ -151,7 +151,7 @@ async function listenWithFallback(
     }
   }
   throw new NetworkError(
-    `port ${port} on ${host} is in use. Stop the process that has it, or choose another port`,
+    `port ${port} on ${host} is in use. Stop the process that is using it, or choose another port`,
     'EADDRINUSE',
   )
 }

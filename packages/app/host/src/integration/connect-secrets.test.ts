@@ -81,7 +81,7 @@ it('S55: Connect responses redact passwords, and a redacted value can be sent ba
   for (const answer of responses) expect(JSON.stringify(answer)).not.toContain('canary')
   await untilAsked('/second Bearer canary')
 
-  await expect(ask('PUT', '/connectors/copy/config', { ...shown, name: 'copy' })).rejects.toThrow('Write the real')
+  await expect(ask('PUT', '/connectors/copy/config', { ...shown, name: 'copy' })).rejects.toThrow('Provide the actual')
   await expect(ask('PUT', '/connectors/web/config', shown)).rejects.toThrow('http.url has [hidden]')
 }, 60_000)
 

@@ -277,7 +277,7 @@ it("clients execute only their topic's rules, and write dead letters only where 
   })
   await expect(read(connect('admin'), framed(forward), 'scratch')).rejects.toThrow('dlqTopics')
   expect(await countOf('payouts')).toBe(0)
-  await expect(read(reader, framed(forward), 'scratch')).rejects.toThrow('is broken')
+  await expect(read(reader, framed(forward), 'scratch')).rejects.toThrow('is violated')
   expect(await countOf('payouts')).toBe(1)
 })
 
@@ -410,12 +410,12 @@ it("a saved copy of a person's wrapped key does not undo an erasure", async () =
   await registry('admin').call('DELETE', `/person-keys/v1/persons/${personOf('ada')}`)
   for (const { keyId } of [copiedBefore, await keyOf('ada', 'POST', saved)]) {
     const forged = Buffer.from(bytes.toString('hex').replace(saved.keyId, keyId), 'hex')
-    await expect(read(connect('admin'), forged)).rejects.toThrow('is not a ciphertext')
+    await expect(read(connect('admin'), forged)).rejects.toThrow('was not encrypted')
   }
   const id = await register('admin', { ...record({ name: 'email', type: 'bytes', ...PII }), ...rules(HIDE) })
   const wrapped = Buffer.from(saved.encryptedKeyMaterial, 'base64')
   const asField = Buffer.concat([prefix({ id }, null), Buffer.of(2 * wrapped.length), wrapped])
-  await expect(read(connect('admin'), asField), 'the key as a field').rejects.toThrow('is not a ciphertext')
+  await expect(read(connect('admin'), asField), 'the key as a field').rejects.toThrow('was not encrypted')
   const unbound = { encryptedKeyMaterial: Buffer.alloc(60).toString('base64') }
   expect(await statusOf(keyOf('ben', 'POST', unbound))).toBe(422)
 })

@@ -48,11 +48,13 @@ it('S51 S52 S54 S55: Kafka Connect has the users of the cluster, and a request c
   const as = (user: string): { url: string } => ({ url: worker.url.replace('//', `//${user}@`) })
   const [admin, alice] = [as('admin:admin-secret'), as('alice:alice-secret')]
   await expect(callWorker(worker, 'names', 'GET', '/connectors')).rejects.toThrow('http://NAME:PASSWORD@127')
-  await expect(callWorker(as('admin:wrong'), 'names', 'GET', '/connectors')).rejects.toThrow('password is wrong')
+  await expect(callWorker(as('admin:wrong'), 'names', 'GET', '/connectors')).rejects.toThrow(
+    'Invalid username or password',
+  )
   expect(await callWorker(alice, 'names', 'GET', '/connectors')).toEqual([])
   await expect(callWorker(alice, 'connector', 'GET', '/connectors/a')).rejects.toMatchObject({ exitCode: 3 })
   await expect(callWorker(worker, 'names', 'GET', '/connectors')).rejects.toMatchObject({ exitCode: 4 })
-  await expect(callWorker(alice, 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('needs the permission WRITE')
+  await expect(callWorker(alice, 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('requires WRITE permission on')
 
   for (const name of ['node:child_process', import.meta.filename, '../plugin.js']) {
     await expect(

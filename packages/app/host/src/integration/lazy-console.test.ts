@@ -21,5 +21,5 @@ it('all users share one limit for searches', async () => {
 })
 
 it.each(['0', '-1', '50MB', '1.5', ''])('refuses the limit "%s"', async (value) => {
-  await expect(startBroker({ [LIMIT]: value })).rejects.toThrow(/bytes.per.second.*write a number of bytes above 0/)
+  await expect(startBroker({ [LIMIT]: value })).rejects.toThrow(/bytes.per.second.*expected a positive number of bytes/)
 })

@@ -86,7 +86,7 @@ it('the users of the cluster log in to its registries, and ACLs say what they ma
     await using client = new Kafka({ ...options, registry: { ...registry, tls } })
     return await client.producer().send(typedTopic('orders', { value: avro('"long"') }), { value: 1 })
   }
-  await expect(write({})).rejects.toThrow(/does not respond \(\w*(CERT|SIGNATURE)/)
+  await expect(write({})).rejects.toThrow(/is not responding \(\w*(CERT|SIGNATURE)/)
   await kafka.admin().topics.create({ name: 'orders', partitions: 1 })
   await write({ ca })
 })
@@ -99,7 +99,7 @@ it('S54: a service that logs in with a certificate needs a file of users', async
   onTestFinished(removeScratch)
   const users = join(scratchDir(), 'users')
   writeFileSync(users, 'alice=\n')
-  expect((await run('connect', 'start', ...args, '--users', users)).err).toContain('write a line NAME=PASSWORD')
+  expect((await run('connect', 'start', ...args, '--users', users)).err).toContain('expected one NAME=PASSWORD')
 
   writeFileSync(users, 'alice=a,b\nbob=b,read\n')
   const options: KafkaOptions = {
@@ -114,11 +114,11 @@ it('S54: a service that logs in with a certificate needs a file of users', async
   const log = vi.spyOn(process.stderr, 'write')
   onTestFinished(() => log.mockRestore())
   for (const wrong of ['alice:b', 'nobody:']) {
-    await expect(callWorker(as(wrong), 'worker', 'GET', '/')).rejects.toThrow('is wrong')
+    await expect(callWorker(as(wrong), 'worker', 'GET', '/')).rejects.toThrow('Invalid username or password')
   }
   expect(log.mock.calls.join()).toMatch(/a login failed principal=User:alice .*a login failed principal="" /s)
   expect(await callWorker(as('bob:b'), 'names', 'GET', '/connectors')).toEqual([])
-  await expect(callWorker(as('bob:b'), 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('may only read')
+  await expect(callWorker(as('bob:b'), 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('has read-only access')
   await expect(callWorker(as('alice:a,b'), 'accepted', 'DELETE', '/connectors/a')).rejects.toThrow('not found')
 })
 

@@ -62,5 +62,5 @@ it('gets the login of `ottla sql`, and refuses other machines without one', asyn
   expect(await output(...args, 'show streams')).toContain('"name":"A"')
   const open = await run('sql', 'server', '-b', cluster.bootstrapServers, '--host', '0.0.0.0')
   expect(open.err).toContain('listens only on loopback')
-  expect((await run('sql', '-b', cluster.bootstrapServers, 'server')).err).toContain('options after `server`')
+  expect((await run('sql', '-b', cluster.bootstrapServers, 'server')).err).toContain('options must follow `server`')
 })

@@ -141,9 +141,11 @@ it('S63: enforcement needs ALTER_CONFIGS for the topic, at each registry and at 
   const write = (key: object, value: object | null): Promise<unknown> =>
     alice.producer().send('_schemas', { key: JSON.stringify(key), value: value && JSON.stringify(value) })
   const version = { keytype: 'SCHEMA', subject: 'payments-value', version: 2, magic: 1 }
-  await expect(write(version, { id: 9, ...enforced('id') })).rejects.toThrow('ALTER_CONFIGS for the topic payments')
+  await expect(write(version, { id: 9, ...enforced('id') })).rejects.toThrow(
+    'ALTER_CONFIGS permission on topic payments',
+  )
   const ticket = { keytype: 'NOOP', subject: `ottla.ticket.${'0'.repeat(64)}`, magic: 0 }
-  await expect(write(ticket, null)).rejects.toThrow('ALTER_CONFIGS for the topic _schemas')
+  await expect(write(ticket, null)).rejects.toThrow('ALTER_CONFIGS permission on topic _schemas')
 
   for (const level of ['id', 'value']) expect(await send(ADMIN, register, enforced(level))).toBe(200)
   expect(await atBoth(ALICE, register, enforced('off'))).toEqual([403, 403])

@@ -10,7 +10,7 @@ import { startBroker, USERS } from './users.test-support.ts'
 
 const PASSWORD = 'admin-secret'
 /** Some interfaces hide a resource instead of refusing access to it. Any other error is a fault of the test. */
-const REFUSAL = /AUTHORIZATION_FAILED|needs the permission|HTTP 40[134]/
+const REFUSAL = /AUTHORIZATION_FAILED|requires \w+ permission|permission denied|HTTP 40[134]/
 
 interface Row {
   /** Each is `OPERATION RESOURCE NAME`. */

@@ -38,8 +38,8 @@ it('the console', async () => {
     ['DELETE /api/topics/a/records', '[]', 400, 'the body must be a JSON object'],
     ['DELETE /api/topics/a/records', '{"partition":0}', 400, '`before`'],
     ['POST /api/topics', 'null', 400, 'the body must be a JSON object'],
-    ['POST /api/topics', '{', 400, 'not JSON'],
-    ['POST /api/topics', TOO_LARGE, 413, 'more than 8388608 bytes'],
+    ['POST /api/topics', '{', 400, 'not valid JSON'],
+    ['POST /api/topics', TOO_LARGE, 413, 'exceeds 8388608 bytes'],
   ])
 })
 
@@ -47,7 +47,7 @@ it('the login', async () => {
   await expectRefusals(`http://127.0.0.1:${(await startBroker()).http!.port}`, [
     ['POST /api/session', '{"name":"a","password":null}', 400, '`password` must be a string'],
     ['POST /api/session', '{', 400, 'send JSON'],
-    ['POST /api/session', JSON.stringify('x'.repeat(10_000)), 400, 'more than 10000 bytes'],
+    ['POST /api/session', JSON.stringify('x'.repeat(10_000)), 400, 'exceeds 10000 bytes'],
   ])
 })
 
@@ -64,8 +64,8 @@ it('the registry', async () => {
     [register, '{"schema":"","references":[{"name":"a"}]}', 42201, '`references.0.subject`'],
     [register, '{"schema":"","ruleSet":{"domainRules":[{"name":"a"},{"name":"a"}]}}', 42210, '`domainRules`'],
     [register, 'null', 422, 'the body must be a JSON object'],
-    [register, '{', 400, 'not JSON'],
-    [register, TOO_LARGE, 413, 'more than 8388608 bytes'],
+    [register, '{', 400, 'not valid JSON'],
+    [register, TOO_LARGE, 413, 'exceeds 8388608 bytes'],
     ['PUT /config', '{"compatibility":1}', 42203, 'Invalid compatibility level'],
     ['PUT /config', '{"normalize":"yes"}', 422, '`normalize`'],
     ['PUT /mode', '{"mode":null}', 42204, 'Invalid mode'],
@@ -82,7 +82,7 @@ it('Kafka Connect', async () => {
     ['POST /connectors', '{"name":"a","config":null}', 400, '`config` must be a JSON object'],
     ['POST /connectors', '{"name":"a","config":{},"initial_state":"x"}', 400, '`initial_state` must be one of'],
     ['PUT /connectors/a/config', 'null', 400, 'the body must be a JSON object'],
-    ['POST /connectors', '{', 400, 'not JSON'],
-    ['POST /connectors', TOO_LARGE, 413, 'more than 8388608 bytes'],
+    ['POST /connectors', '{', 400, 'not valid JSON'],
+    ['POST /connectors', TOO_LARGE, 413, 'exceeds 8388608 bytes'],
   ])
 })

@@ -44,7 +44,7 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
     )
   }
   if (users.length > 0 && users.every(({ password }) => password !== '')) return users
-  throw new CliError(`--users ${file}: write a line NAME=PASSWORD for each user`, { exitCode: 2 })
+  throw new CliError(`--users ${file}: expected one NAME=PASSWORD line per user`, { exitCode: 2 })
 }
 
 /** `token` is the only accepted bearer token. Its principal is fixed, so that no log contains a hash of it. */

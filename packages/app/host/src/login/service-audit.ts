@@ -27,7 +27,7 @@ export class ServiceAudit extends AuditLog {
       if (user !== null) return user
       const name =
         'name' in credentials && this.#knownPrincipals.has(principalOf(credentials)) ? credentials.name : null
-      this.loginFailed('HTTP', name, address, 'the credentials are wrong')
+      this.loginFailed('HTTP', name, address, 'invalid credentials')
       return null
     }
   }

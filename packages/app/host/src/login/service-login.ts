@@ -137,8 +137,8 @@ export class ServiceLogin {
       if (isRead ? mayRead : mayChange) return connect.fetch(c.req.raw, c.env)
       const reason =
         'users' in this.#source
-          ? 'may only read, according to the users file'
-          : `needs the permission ${isRead ? 'READ' : 'WRITE'} for the topic ${this.#source.topic}`
+          ? 'has read-only access in the users file'
+          : `requires ${isRead ? 'READ' : 'WRITE'} permission on topic ${this.#source.topic}`
       return jsonResponse(403, { error_code: 403, message: `${principal} ${reason}` })
     })
   }

@@ -131,7 +131,7 @@ export class RunningNode {
           objectStore: options.objectStore,
           network: new NodeNetwork({
             onAcceptError: (error) =>
-              options.logger.log('warn', 'a connection was not accepted', { error: error.message }),
+              options.logger.log('warn', 'failed to accept a connection', { error: error.message }),
           }),
           security,
           logger: options.logger,
@@ -236,7 +236,7 @@ async function startExport({ metrics, clock, logger }: RunOptions, node: KafkaNo
   const settings = otlpSettings(process.env)
   if (settings === null) return null
   if (typeof settings === 'string') {
-    logger.log('error', `no metrics are sent to OpenTelemetry: ${settings}`)
+    logger.log('error', `OpenTelemetry metrics export is disabled: ${settings}`)
     return null
   }
   const { exportMetrics } = await import('../otlp/export.ts')
@@ -322,7 +322,7 @@ async function openHttp(
 function createConsole(options: RunOptions, node: () => KafkaNode | null): LazyConsole {
   const { config, clock, logger } = options
   const oidc = nodeOidcSettingsOf(config)
-  if (oidc !== null && options.http === null) throw new CliError(`single sign-on needs ${HTTP_ADDRESS_CONFIG}`)
+  if (oidc !== null && options.http === null) throw new CliError(`single sign-on requires ${HTTP_ADDRESS_CONFIG}`)
   return new LazyConsole({
     clock,
     logger: options.consoleLogger ?? logger,

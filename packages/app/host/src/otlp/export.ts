@@ -40,7 +40,7 @@ export function exportMetrics({ protocol, intervalMs, node, metrics, clock, logg
     if (problem === null) {
       logger.log('info', 'the OTLP receiver is accepting metrics again')
     } else {
-      logger.log('warn', 'the metrics were not sent: check the receiver and OTEL_EXPORTER_OTLP_ENDPOINT', { problem })
+      logger.log('warn', 'failed to export metrics: check the receiver and OTEL_EXPORTER_OTLP_ENDPOINT', { problem })
     }
   }
   const send = (): void => {

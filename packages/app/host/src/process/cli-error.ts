@@ -55,7 +55,7 @@ function diskErrorText(error: Error): string | null {
   const { code, path, operation } = error as { code?: unknown; path?: unknown; operation?: unknown }
   if (typeof code !== 'string' || typeof path !== 'string') return null
   if (code === 'ELOCKED') {
-    return `${path.replace(/\/\.lock$/, '')} is locked: another process, Ottla or Apache Kafka, uses this directory`
+    return `${path.replace(/\/\.lock$/, '')} is locked: another process, Ottla or Apache Kafka, is using this directory`
   }
   if (code === 'ENOENT') return `${path} does not exist`
   if (code === 'EACCES' || code === 'EPERM') return `${path}: permission denied`

@@ -55,7 +55,7 @@ export class ShutdownSignal {
     this.#parentPoll = setInterval(() => {
       failedChecks = hasParentExited() ? failedChecks + 1 : 0
       // Check twice, because a SIGHUP that ended the parent may still be on its way to this process.
-      if (failedChecks === 2) this.#requestShutdown('the parent process is gone')
+      if (failedChecks === 2) this.#requestShutdown('the parent process has exited')
     }, PARENT_POLL_MS)
     this.#parentPoll.unref()
   }

@@ -28,7 +28,7 @@ export interface CallerSettings {
 export function checkCallers(service: string, host: string, cluster: KafkaOptions): void {
   if (cluster.sasl !== undefined) return
   if (hasCredentials(cluster)) {
-    throw usageError('every caller would have the rights of the client certificate: use a listener with SASL')
+    throw usageError('every caller would have the permissions of the client certificate: use a listener with SASL')
   }
   if (!isLoopback(host)) {
     throw usageError(

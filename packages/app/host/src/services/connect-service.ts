@@ -86,13 +86,13 @@ export async function openConnect(
 async function loadConnectors(name: string): Promise<Connector[]> {
   const isFile = /^[./]/.test(name)
   const found = (await import(isFile ? pathToFileURL(resolve(name)).href : name).catch((error: unknown) => {
-    throw new CliError(`the connector ${name} cannot be loaded: ${(error as Error).message}`, { exitCode: 2 })
+    throw new CliError(`failed to load connector ${name}: ${(error as Error).message}`, { exitCode: 2 })
   })) as Readonly<Record<string, unknown>>
   const isConnector = (value: unknown): value is Connector =>
     typeof value === 'object' && value !== null && 'class' in value && 'config' in value
   const connectors = Object.values(found).filter(isConnector)
   if (connectors.length > 0) return connectors
-  throw new CliError(`${name} exports no connector. Make one with \`sourceConnector\` or \`sinkConnector\``, {
+  throw new CliError(`${name} does not export a connector. Define one with \`sourceConnector\` or \`sinkConnector\``, {
     exitCode: 2,
   })
 }

@@ -8,9 +8,12 @@ const MAX_CONNECTIONS = 20_000
 export function gatewayPortOptions(allowedOrigins: readonly string[] = []): Omit<LazyServiceOptions, 'host' | 'port'> {
   for (const origin of allowedOrigins) {
     if (origin !== 'null' && URL.parse(origin)?.origin === origin) continue
-    throw new CliError(`"${origin}" is not an origin: write it like https://shop.example or http://localhost:3000`, {
-      exitCode: 2,
-    })
+    throw new CliError(
+      `invalid origin "${origin}": expected a value such as https://shop.example or http://localhost:3000`,
+      {
+        exitCode: 2,
+      },
+    )
   }
   return { errorCode: 500, allowedOrigins, maxConnections: MAX_CONNECTIONS, hasLongRequests: true }
 }

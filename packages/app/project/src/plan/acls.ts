@@ -15,7 +15,7 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
   })
   if (existing === null) {
     if (project.acls.length > 0) {
-      draft.notes.push('the ACLs are skipped: this cluster has no authorizer, so it allows everything')
+      draft.notes.push('skipping ACLs: this cluster has no authorizer, so it allows everything')
     }
     return
   }
@@ -36,7 +36,7 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
   if (!draft.changes.some(({ kind }) => kind === 'acl')) return
   // CreateAcls and DeleteAcls have no validate-only mode.
   if ((await mayAlterCluster(draft.kafka)) === false) {
-    throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'changing ACLs needs the permission ALTER for the cluster')
+    throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'changing ACLs requires ALTER permission on the cluster')
   }
 }
 
@@ -59,7 +59,7 @@ function planDeletions(existing: readonly Acl[], desired: ReadonlyMap<string, Ac
     const name = formatAcl(acl)
     if (acl.permission === 'allow' && protectedPrincipals.has(acl.principal)) {
       draft.notes.push(
-        `the ACL "${name}" stays, because you, a node or a service may need it. \`ottla acl delete\` deletes it`,
+        `keeping ACL "${name}", because you, a node or a service may need it. Remove it with \`ottla acl delete\``,
       )
     } else {
       draft.changes.push({

@@ -107,7 +107,7 @@ async function callWorker<Kind extends keyof ConnectResponses>(
 function errorOf({ code, reason, url, status }: ConnectFailure): Error {
   if (code === 'INVALID_URL' || code === 'INVALID_RESPONSE') return new ProjectError([reason])
   if (code === 'UNREACHABLE') {
-    return new KafkaError('NETWORK_EXCEPTION', `no worker of Kafka Connect responds at ${url}: ${reason}`)
+    return new KafkaError('NETWORK_EXCEPTION', `cannot reach a Connect worker at ${url}: ${reason}`)
   }
-  return new ProjectError([`the worker at ${url} refuses: ${reason} (${status})`])
+  return new ProjectError([`the worker at ${url} rejected the request: ${reason} (${status})`])
 }

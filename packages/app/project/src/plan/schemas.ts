@@ -19,7 +19,7 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
   for (const subject of await registry.request('subjects', 'GET', '/subjects')) {
     if (isKept(subject)) continue
     if (await subjects.isReferenced(subject)) {
-      draft.notes.push(`schema ${subject} stays, because another one refers to it`)
+      draft.notes.push(`keeping schema ${subject}, because another schema references it`)
     } else {
       const apply = (): Promise<unknown> => registry.request('numbers', 'DELETE', pathOf(subject))
       draft.changes.push({ action: 'delete', kind: 'schema', name: subject, details: [], apply })
@@ -37,7 +37,7 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   const found = await subjects.versionOf(declared)
   const latest = versions.at(-1)
   if (found !== null && found !== latest) {
-    draft.notes.push(`the schema of ${subject} is its version ${found}, but the latest version is ${latest}`)
+    draft.notes.push(`the schema of ${subject} matches version ${found}, but the latest version is ${latest}`)
   }
   if (found === null && latest !== undefined) {
     const refusal = await subjects.refusal(declared, versions, ownLevel)
@@ -66,7 +66,7 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
 function adviceFor(reasons: string): string {
   if (!reasons.includes('PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL')) return ''
   return (
-    '. A JSON Schema can get new properties only if it allowed no unknown ones, such as `strictObject` of valibot. ' +
+    ". A JSON Schema can gain properties only if it forbade unknown ones, as valibot's `strictObject` does. " +
     'If no record has this property, apply with `compatibility: NONE` under `schemas`, then with the old level'
   )
 }

@@ -71,7 +71,9 @@ async function planNew(topic: DeclaredTopic, maxReplicas: number, draft: Draft):
   const desired = { name, configs, ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
   const [checked] = await topics.create(desired, { validateOnly: true })
   if (replicationFactor !== topic.replicationFactor || configs[MIN_ISR] !== topic.configs.get(MIN_ISR)?.value) {
-    draft.notes.push(`topic ${name} gets fewer replicas than the file says, because the cluster has fewer brokers`)
+    draft.notes.push(
+      `topic ${name} will have fewer replicas than the file specifies, because the cluster has too few brokers`,
+    )
   }
   const shown = { partitions: checked!.partitions, replicationFactor: checked!.replicationFactor, ...configs }
   const details = Object.entries(shown).flatMap(([key, value]) => (value === -1 ? [] : `${key}: ${value}`))
@@ -96,7 +98,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   const replicas = found.partitions.reduce((least, one) => Math.min(least, one.replicas.length), Infinity)
   const { partitions = count, replicationFactor = replicas } = topic
   if (partitions < count) {
-    const advice = `Write "partitions: ${count}", or delete the topic`
+    const advice = `Set "partitions: ${count}", or delete the topic`
     draft.problems.push(
       `${location}: topic ${name} has ${count} partitions, and Kafka cannot reduce them to ${partitions}. ${advice}`,
     )
@@ -151,7 +153,7 @@ function problemOf({ name, location, configs }: DeclaredTopic, { code, message }
   for (const [key, setting] of code === 'INVALID_CONFIG' ? configs : []) {
     if (!message.includes(` ${key}`)) continue
     const advice = topicConfigs.has(key) ? null : didYouMean(key, [...topicConfigs.keys()])
-    return `${setting.location}: ${advice === null ? `topic ${name}: ${message}` : `a topic has no config "${key}". ${advice}`}`
+    return `${setting.location}: ${advice === null ? `topic ${name}: ${message}` : `unknown topic config "${key}". ${advice}`}`
   }
   return `${location}: topic ${name}: ${message}`
 }

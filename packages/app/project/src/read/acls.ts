@@ -14,24 +14,24 @@ const RESOURCE_KEYS = Object.keys(RESOURCES) as (keyof typeof RESOURCES)[]
 /** Expands a rule to one ACL per operation and resource. */
 export function parseAcls(rule: Entry): DeclaredAcl[] {
   const fields = rule.fields(['user', 'allow', 'deny', ...RESOURCE_KEYS, 'prefix', 'host'])
-  const user = fields.user?.string() ?? rule.fail('an ACL needs a user')
+  const user = fields.user?.string() ?? rule.fail('an ACL requires a user')
   const host = fields.host?.string() ?? '*'
   if (host !== '*' && parseIpNetwork(host) === null) {
-    fields.host!.fail(`the host ${host} would match no client. Write an IP address, or a network such as 10.0.0.0/8`)
+    fields.host!.fail(`the host ${host} would match no client. Specify an IP address, or a network such as 10.0.0.0/8`)
   }
   const isPrefix = fields.prefix?.oneOf(['true', 'false']) === 'true'
-  if (isPrefix && fields.cluster !== undefined) fields.prefix!.fail('the cluster has no prefix')
+  if (isPrefix && fields.cluster !== undefined) fields.prefix!.fail('a cluster ACL cannot be prefixed')
   const resources = RESOURCE_KEYS.flatMap((key) =>
     (fields[key]?.items() ?? []).map((item) => ({
       resource: RESOURCES[key],
       name: key === 'cluster' ? item.oneOf(['true']) && 'kafka-cluster' : item.string(),
     })),
   )
-  if (resources.length === 0) rule.fail('an ACL needs a topic, a group, a transactionalId or "cluster: true"')
+  if (resources.length === 0) rule.fail('an ACL requires a topic, a group, a transactionalId or "cluster: true"')
   const operations = (['allow', 'deny'] as const).flatMap((permission) =>
     (fields[permission]?.items() ?? []).map((item) => ({ permission, item })),
   )
-  if (operations.length === 0) rule.fail('an ACL needs operations, for example "allow: [read]"')
+  if (operations.length === 0) rule.fail('an ACL requires operations, for example "allow: [read]"')
   const common = {
     principal: `User:${user.replace(/^User:/, '')}`,
     host,

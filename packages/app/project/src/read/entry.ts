@@ -27,7 +27,7 @@ export class Entry {
     this.location = `${source.path}:${Math.max(1, source.lines.linePos(offset).line)}`
     this.#source = source
     this.#node = isAlias(node) ? node.resolve(source.document) : node
-    if (this.#node === undefined) this.fail(`there is no anchor for this alias. Write '*' in quotes if it is a name`)
+    if (this.#node === undefined) this.fail("undefined YAML alias. Quote '*' if it is meant as a name")
   }
 
   static parse(path: string, text: string, env: Environment): Entry {
@@ -79,7 +79,7 @@ export class Entry {
     const entries = this.entries()
     for (const entry of entries) {
       if (keys.includes(entry.key as K)) continue
-      const advice = didYouMean(entry.key, keys) ?? `The keys here are ${keys.join(', ')}.`
+      const advice = didYouMean(entry.key, keys) ?? `Valid keys: ${keys.join(', ')}.`
       entry.fail(`unknown key "${entry.key}". ${advice}`)
     }
     return Object.fromEntries(entries.map((entry) => [entry.key, entry])) as Partial<Record<K, Entry>>

@@ -80,7 +80,7 @@ export async function readSchemas(path: string, env: Environment): Promise<Decla
 async function readSections(path: string, env: Environment): Promise<Partial<Record<Section | 'topicsFrom', Entry>>> {
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     const why =
-      error.code === 'ENOENT' ? 'does not exist. `ottla init` writes one' : `cannot be read: ${messageOf(error)}`
+      error.code === 'ENOENT' ? 'does not exist. Create one with `ottla init`' : `cannot be read: ${messageOf(error)}`
     throw new ProjectError([`the project file ${path} ${why}`])
   })
   return Entry.parse(path, text, env).fields([...SECTIONS, 'topicsFrom'])
@@ -128,10 +128,10 @@ function parseConnector(entry: Entry): DeclaredConnector {
     const value = isSecretName(one.key) ? given : resolveUnit(one, given)
     const isSecret = fromEnvironment.length > 0 || isSecretName(one.key) || hidePasswords(value) !== value
     const secrets = isSecret ? [value, ...fromEnvironment] : []
-    if (one.key === 'name' && value !== entry.key) one.fail(`the name of this connector is its key, "${entry.key}"`)
+    if (one.key === 'name' && value !== entry.key) one.fail(`the connector name must match its key, "${entry.key}"`)
     return [one.key, { location: one.location, value, secrets }] as const
   })
   const configs = new Map(settings)
-  if (!configs.has('connector.class')) entry.fail(`connector ${entry.key} needs a connector.class`)
+  if (!configs.has('connector.class')) entry.fail(`connector ${entry.key} requires a connector.class`)
   return { location: entry.location, name: entry.key, configs }
 }

@@ -49,7 +49,7 @@ export async function schemasOf(
     const known = all.get(subject)
     if (known !== undefined) {
       const other = fields.file ?? fields.schema ?? fields.type ?? fields.references
-      other?.fail(`${subject} has its schema from a typed topic (${known.location}). Remove ${other.key}`)
+      other?.fail(`${subject} takes its schema from a typed topic (${known.location}). Remove ${other.key}`)
       all.set(subject, { ...known, compatibility, contract: await parseContract(known, fields) })
       continue
     }
@@ -80,12 +80,14 @@ async function parseContract(
   if (location === undefined) return undefined
   const tagsOf = (field: Entry): string[] => {
     const all: unknown[] = [field.json()].flat()
-    return all.every((one) => typeof one === 'string') ? all : field.fail(`${field.key} needs a tag or a list of tags`)
+    return all.every((one) => typeof one === 'string')
+      ? all
+      : field.fail(`${field.key} requires a tag or a list of tags`)
   }
   const tags = fields.tags && Object.fromEntries(fields.tags.entries().map((one) => [one.key, tagsOf(one)]))
   const given = fields.rules?.json()
   const ruleSet =
-    given === undefined || isObject(given) ? given : location.fail('rules needs lists such as domainRules')
+    given === undefined || isObject(given) ? given : location.fail('rules must contain lists such as domainRules')
   await checkContract({ schemaType, schema, metadata: { tags: tags ?? {} }, ruleSet }).catch((error: unknown) =>
     location.fail(messageOf(error)),
   )
@@ -97,12 +99,12 @@ async function readSchemaSource(
   { file, schema, type }: Partial<Record<'file' | 'schema' | 'type', Entry>>,
   dir: string,
 ): Promise<{ source: Entry; text: string; schemaType: string }> {
-  const source = file ?? schema ?? entry.fail(`${entry.key} needs a file or a schema`)
-  if (file !== undefined) schema?.fail(`${entry.key} has a file already`)
+  const source = file ?? schema ?? entry.fail(`${entry.key} requires a file or a schema`)
+  if (file !== undefined) schema?.fail(`${entry.key} cannot have both a file and an inline schema`)
   const schemaType =
     type?.oneOf(SCHEMA_TYPES) ??
     SCHEMA_TYPE_BY_EXTENSION[extname(file?.string() ?? '')] ??
-    entry.fail(`${entry.key} needs a type: avro, json or protobuf`)
+    entry.fail(`${entry.key} requires a type: avro, json or protobuf`)
   if (file === undefined) {
     const value = source.json()
     return { source, schemaType, text: typeof value === 'string' ? value : JSON.stringify(value) }

@@ -128,7 +128,7 @@ export class Cuts implements TestNetwork {
         checkBroker(endpoint, brokers)
       } else if (endpoint !== 'controller' && endpoint !== 'nodes' && !isClient(endpoint)) {
         const advice = "Use the id of a broker, 'controller', 'nodes', 'clients' or { clientId }"
-        throw new RangeError(`the network has no endpoint ${JSON.stringify(endpoint)}. ${advice}`)
+        throw new RangeError(`unknown network endpoint ${JSON.stringify(endpoint)}. ${advice}`)
       }
     }
     const clients = given.filter(isClient).length

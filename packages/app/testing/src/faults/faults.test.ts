@@ -153,10 +153,12 @@ it('reports a fault that was never hit, and rejects wrong names', async () => {
   const cluster = await startKafka()
   cluster.faults.fail('Produce', 'REQUEST_TIMED_OUT', { topic: 'odrers' })
   cluster.faults.loseResponse('EndTxn').cancel()
-  expect(() => cluster.faults.fail('Prodcue' as never, 'REQUEST_TIMED_OUT')).toThrow('no API "Prodcue"')
+  expect(() => cluster.faults.fail('Prodcue' as never, 'REQUEST_TIMED_OUT')).toThrow('unknown API "Prodcue"')
   expect(() => cluster.faults.fail('Produce', 'TIMEOUT' as never)).toThrow('not a Kafka error name')
-  expect(() => cluster.faults.delay('Produce', 1, { broker: 2 })).toThrow('there is no broker 2')
+  expect(() => cluster.faults.delay('Produce', 1, { broker: 2 })).toThrow('broker 2 does not exist. Valid ids are')
   expect(() => cluster.network.cut(1, 'controller')).toThrow('this cluster has one node')
-  await expect(cluster.stop()).rejects.toThrow(/never hit.*\n {2}fail Produce with REQUEST_TIMED_OUT, topic odrers$/)
+  await expect(cluster.stop()).rejects.toThrow(
+    /never matched.*\n {2}fail Produce with REQUEST_TIMED_OUT, topic odrers$/,
+  )
   await cluster.stop()
 })

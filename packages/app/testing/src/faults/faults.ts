@@ -106,7 +106,7 @@ export class RequestFaults implements Faults {
   #plan(api: ApiName, effect: Effect, what: string, options: FaultOptions): Fault {
     const { times = 1, broker = 1 } = options
     if (!Object.hasOwn(ApiKey, api) || apiInfo(ApiKey[api])?.broker == null) {
-      throw new RangeError(`brokers have no API "${api}". Use a name such as Produce, Fetch or OffsetCommit`)
+      throw new RangeError(`unknown API "${api}". Use a name such as Produce, Fetch or OffsetCommit`)
     }
     assertOptions('a fault', options, OPTIONS)
     if (!(times >= 1)) throw new RangeError(`times: ${times}. Use a number of at least 1`)
@@ -123,6 +123,6 @@ export class RequestFaults implements Faults {
 
 export function checkBroker(id: number, brokers: number): void {
   if (!Number.isInteger(id) || id < 1 || id > brokers) {
-    throw new RangeError(`there is no broker ${id}, only 1 to ${brokers}`)
+    throw new RangeError(`broker ${id} does not exist. Valid ids are 1 to ${brokers}`)
   }
 }

@@ -141,7 +141,9 @@ export class DeadLetters {
     const ledger = await this.#ledgerOf(topic, options)
     const present = await new Offsets(this.#engine).ranges(topic, options)
     if (!present.some((one) => one.partition === partition && one.from <= offset && offset < one.to)) {
-      throw new KafkaError('OFFSET_OUT_OF_RANGE', `"${topic}" has no record ${partition}:${offset}`, { topic })
+      throw new KafkaError('OFFSET_OUT_OF_RANGE', `record ${partition}:${offset} not found in topic "${topic}"`, {
+        topic,
+      })
     }
     await using writer = new RedriveWriter(this.#engine, ledger, present, options)
     await writer.commit([{ partition, offset, span: [offset, offset + 1], to: null }])

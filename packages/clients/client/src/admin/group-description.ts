@@ -232,7 +232,7 @@ async function describeClassic(
   const group = response.groups[0]
   // Brokers before 4.0 return the state Dead for a group that does not exist.
   if (group === undefined || group.groupState === 'Dead') {
-    throw brokerError(ErrorCode.GROUP_ID_NOT_FOUND, `there is no group "${groupId}"`, { request: 'DescribeGroups' })
+    throw brokerError(ErrorCode.GROUP_ID_NOT_FOUND, `group "${groupId}" does not exist`, { request: 'DescribeGroups' })
   }
   return {
     groupId: group.groupId,

@@ -179,7 +179,7 @@ export class Groups {
         },
       })
       if (results[0]?.errorCode !== ErrorCode.NON_EMPTY_GROUP) return groupId
-      const text = `the group "${groupId}" has members. Stop its consumers first`
+      const text = `the group "${groupId}" has active members. Stop its consumers first`
       throw brokerError(ErrorCode.NON_EMPTY_GROUP, text, { request: 'DeleteGroups' })
     })
   }

@@ -182,8 +182,12 @@ function hasNoOffset(result: FoundOffset | KafkaError): boolean {
 }
 
 function unsupportedPositionError(position: OffsetPosition): KafkaError {
-  return new KafkaError('UNSUPPORTED_VERSION', `the broker is too old to find the offset "${String(position)}"`, {
-    errorCode: ErrorCode.UNSUPPORTED_VERSION,
-    request: 'ListOffsets',
-  })
+  return new KafkaError(
+    'UNSUPPORTED_VERSION',
+    `the broker version does not support looking up the offset "${String(position)}"`,
+    {
+      errorCode: ErrorCode.UNSUPPORTED_VERSION,
+      request: 'ListOffsets',
+    },
+  )
 }

@@ -104,7 +104,7 @@ export async function deleteShareOffsets(
 ): Promise<TopicPartition[]> {
   const names = selection.filter((one) => typeof one === 'string')
   if (names.length < selection.length) {
-    const message = `"${groupId}" is a share group, which can only forget whole topics. Name a topic without a partition.`
+    const message = `"${groupId}" is a share group, whose offsets can be deleted only for whole topics. Specify a topic without a partition.`
     throw new KafkaError('INVALID_ARGUMENT', message)
   }
   const type = DeleteShareGroupOffsetsRequestType
@@ -124,6 +124,6 @@ function errorOf({ errorCode }: { readonly errorCode: number }): number {
 }
 
 function nonEmptyGroupError(groupId: string, request: string): KafkaError {
-  const text = `the share group "${groupId}" has members. Stop its workers first`
+  const text = `the share group "${groupId}" has active members. Stop its workers first`
   return brokerError(ErrorCode.NON_EMPTY_GROUP, text, { request })
 }

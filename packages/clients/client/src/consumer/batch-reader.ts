@@ -190,7 +190,7 @@ export class BatchReader {
       const at = this.#chunkPosition
       const size = nextBatch(bytes, at)
       if (size <= 0) {
-        if (size < 0) this.error = 'the response has bytes that are not a batch'
+        if (size < 0) this.error = 'the fetch response contains an invalid batch'
         return false
       }
       if (this.#checkCrcs) this.error = batchError(bytes, at, at + size)

@@ -287,7 +287,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   #stallReason(): string | null {
-    if (this.#readers === 0) return 'a loop has ended with `break` or an exception, but its consumer is still open'
+    if (this.#readers === 0) {
+      return 'a consumer loop exited through `break` or an exception without closing its consumer'
+    }
     if (this.#group?.hasPollTimedOut === true) return 'a handler has exceeded `maxPollIntervalMs`'
     const cutoff = fetchCutoff(this.#settings, this.#engine.world.clock.monotonic())
     for (const assigned of this.#fetcher.partitions.values()) {
@@ -352,7 +354,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     const options = typeof handler === 'function' ? { eachRecord: handler } : handler
     checkOptions('`run`', options, RUN_OPTIONS)
     if ((options.eachRecord === undefined) === (options.eachBatch === undefined)) {
-      throw new KafkaError('INVALID_ARGUMENT', '`run` needs either `eachRecord` or `eachBatch`')
+      throw new KafkaError('INVALID_ARGUMENT', '`run` requires either `eachRecord` or `eachBatch`')
     }
     if (options.maxBatchRecords !== undefined && options.eachBatch === undefined) {
       throw new KafkaError('INVALID_ARGUMENT', '`maxBatchRecords` only applies to `eachBatch`')
@@ -466,7 +468,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   #requirePartition({ topic, partition }: TopicPartition): AssignedPartition {
     const found = this.#fetcher.partitions.get(keyOf(topic, partition))
     if (found !== undefined) return found
-    const message = `this consumer does not currently read partition ${partition} of topic "${topic}"`
+    const message = `this consumer is not currently assigned partition ${partition} of topic "${topic}"`
     throw new KafkaError('INVALID_ARGUMENT', message, { topic, partition })
   }
 }

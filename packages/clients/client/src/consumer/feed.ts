@@ -216,7 +216,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     if (cause === 'outage') {
       partition.hasSerdeOutage = true
       const reason = this.spans.decrypted.redact(error.topic ?? partition.topic, error).message
-      this.#logger.log('warn', 'a record cannot be read yet; retrying', { topic: partition.topic, reason })
+      this.#logger.log('warn', 'failed to deserialize a record; retrying', { topic: partition.topic, reason })
       if (!this.#stopped) this.#postpone(partition, this.#clock.now() + OUTAGE_BACKOFF_MS)
       return
     }

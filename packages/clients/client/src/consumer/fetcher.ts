@@ -220,7 +220,7 @@ export class Fetcher {
       const { topic, partition, topicId, position } = assigned
       const id = this.#engine.metadata.topic(topic)?.id ?? ZERO_UUID
       if (id === topicId || id === ZERO_UUID || topicId === ZERO_UUID) continue
-      const message = 'a topic was deleted and created again, so this consumer reads the new one from its start'
+      const message = 'a topic was deleted and recreated; consuming it from the beginning'
       this.#engine.world.logger.log('warn', message, { topic, partition, from: position })
       assigned.topicId = id
       assigned.committed = -1
@@ -531,7 +531,7 @@ export class Fetcher {
     if (metadata.learnLeader(topic, index, currentLeader, response.nodeEndpoints)) return
     if (partition.failures % WARNING_INTERVAL === WARNING_INTERVAL - 1) {
       const fields = { topic, partition: index, offset: partition.fetchOffset, error: errorInfo(errorCode).name }
-      this.#engine.world.logger.log('warn', 'a partition still cannot be fetched; retrying', fields)
+      this.#engine.world.logger.log('warn', 'fetches from a partition keep failing; retrying', fields)
     }
     if (errorInfo(errorCode).retriable || errorCode === ErrorCode.FENCED_LEADER_EPOCH) this.#retryLater(partition)
     else this.fail(brokerError(errorCode, null, { request: 'Fetch', topic, partition: index }))

@@ -214,7 +214,7 @@ export class RetryPolicy {
     const record = { key: raw.key, value: raw.value, headers }
     span?.adopt(record)
     await this.#producer.send(to, record)
-    this.#engine.world.logger.log('warn', 'a record could not be processed', { topic, partition, offset, to, reason })
+    this.#engine.world.logger.log('warn', 'failed to process a record', { topic, partition, offset, to, reason })
   }
 
   close(): Promise<void> {
@@ -227,12 +227,12 @@ export function retryPolicyOf(engine: Engine, options: ConsumerOptions<Subscript
   if (retry === undefined) return null
   checkOptions('`retry`', retry, RETRY_OPTIONS)
   if (groupId === undefined || !autoCommit) {
-    const message = '`retry` needs a `groupId`, and commits offsets itself: leave out `autoCommit: false`'
+    const message = '`retry` requires a `groupId`, and commits offsets itself: omit `autoCommit: false`'
     throw new KafkaError('INVALID_ARGUMENT', message)
   }
   if (retry.deadLetterTopic !== undefined && options.isolationLevel === 'read_uncommitted') {
     const message =
-      '`retry.deadLetterTopic` needs `read_committed`, or a redrive that is killed could deliver records twice: leave out `isolationLevel`'
+      '`retry.deadLetterTopic` requires `read_committed`, or an interrupted redrive could deliver records twice: omit `isolationLevel`'
     throw new KafkaError('INVALID_ARGUMENT', message)
   }
   return new RetryPolicy(engine, groupId, retry, topics)

@@ -46,7 +46,7 @@ function seekToResolved(engine: Engine, assigned: AssignedPartition, to: number)
   assigned.seek(to)
   if (from < 0) return
   const effect = to > from ? `skips ${to - from} offsets` : 'may read records again'
-  const message = `the offset of this consumer is out of range, so it follows \`autoOffsetReset\` and ${effect}`
+  const message = `the consumer's offset is out of range, so it applies \`autoOffsetReset\` and ${effect}`
   engine.world.logger.log('warn', message, { topic, partition, from, to })
 }
 

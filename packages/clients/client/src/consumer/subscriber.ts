@@ -128,5 +128,5 @@ export class Subscriber {
 export function nameOf(topic: Subscription): string {
   if (typeof topic === 'string') return topic
   if (!(topic instanceof RegExp)) return topic.name
-  throw new KafkaError('INVALID_ARGUMENT', `the pattern ${String(topic)} needs a \`groupId\``)
+  throw new KafkaError('INVALID_ARGUMENT', `subscribing to the pattern ${String(topic)} requires a \`groupId\``)
 }

@@ -56,7 +56,7 @@ export function mskIam(options: MskIamOptions): OauthBearerOptions {
   let hasSignedBefore = false
   const cache = new TokenCache(clock, async () => {
     const signer = await options.signer().catch((error: Error) => {
-      throw permanentTokenError(`MSK IAM needs \`npm install aws-msk-iam-sasl-signer-js\`: ${error.message}`)
+      throw permanentTokenError(`MSK IAM requires \`npm install aws-msk-iam-sasl-signer-js\`: ${error.message}`)
     })
     const { token, expiryTime } = await sign(signer, options).catch((error: AwsError) => {
       throw signingError(error, hasSignedBefore)

@@ -177,7 +177,7 @@ export class Ledger {
       if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
       const message =
         `"${this.name}" has entries for another topic id, so it is unknown which records are redriven. If "${name}" was a mirror, ` +
-        `you need DESCRIBE_CONFIGS on the cluster. If it was created again, delete "${this.name}"`
+        `you need DESCRIBE_CONFIGS on the cluster. If it was recreated, delete "${this.name}"`
       throw new KafkaError(error.code, message, { topic: this.name, cause: error })
     }
   }
@@ -213,7 +213,7 @@ export class Ledger {
   #invalidEntryError(): KafkaError {
     const message =
       `the topic "${this.name}" has a record at or after offset ${this.#reader.position(0)} that no redrive has written. ` +
-      `So it is unknown which records of "${this.#topicInfo.name}" are redriven. If you delete "${this.name}", all of them wait again`
+      `The redrive status of the records in "${this.#topicInfo.name}" is therefore unknown. Deleting "${this.name}" marks all of them as pending`
     return new KafkaError('CORRUPT_MESSAGE', message, { topic: this.name })
   }
 }

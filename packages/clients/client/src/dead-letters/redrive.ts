@@ -67,7 +67,7 @@ export async function redrive(
   const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
   if (toOriginal !== undefined && (!topics.has(toOriginal) || toOriginal === topic)) {
     const code = toOriginal === topic ? 'INVALID_ARGUMENT' : 'UNKNOWN_TOPIC_OR_PARTITION'
-    throw new KafkaError(code, `there is no original topic "${toOriginal}"`, { topic: toOriginal })
+    throw new KafkaError(code, `original topic "${toOriginal}" does not exist`, { topic: toOriginal })
   }
   const counts = new RedriveCounts(toOriginal === undefined)
   const size = Math.max(1, Math.min(MAX_TRANSACTION_RECORDS, Math.round(perSecond / 5)))
@@ -183,7 +183,8 @@ class RedriveCounts {
   }
 
   skipped(cause: string): void {
-    const reason = this.#reasons.has(cause) || this.#reasons.size < MAX_REASONS ? cause : 'They have other reasons'
+    const reason =
+      this.#reasons.has(cause) || this.#reasons.size < MAX_REASONS ? cause : 'They were skipped for other reasons'
     this.#reasons.set(reason, (this.#reasons.get(reason) ?? 0) + 1)
   }
 

@@ -84,7 +84,7 @@ export class Channels {
     const { clock, logger } = this.#options
     const error = cause && toKafkaError(cause, { request: 'the connection', address })
     const logFailure = ({ message }: Error): void =>
-      logger?.log('error', '`onConnectionEvent` has failed', { reason: message })
+      logger?.log('error', '`onConnectionEvent` failed', { reason: message })
     // Deferred, because the listener may call the client while the channel is changing its state.
     clock.defer(() => notify(() => listener({ type, address, error }), logFailure))
   }
@@ -133,7 +133,7 @@ export class Channels {
     }))
     if (first === undefined) return null
     const error = toKafkaError(first.lastError, { request, address: first.at })
-    if (others.length > 0) error.message += ` Also not reached: ${others.map(({ at }) => at).join(', ')}.`
+    if (others.length > 0) error.message += ` Also unreachable: ${others.map(({ at }) => at).join(', ')}.`
     return error
   }
 
@@ -176,7 +176,7 @@ export function parseAddress(text: string): Address {
   if (match === null || port > 65_535) {
     throw new KafkaError(
       'INVALID_ARGUMENT',
-      `"${text}" is not the address of a broker. Write host:port, for example localhost:9092.`,
+      `invalid broker address "${text}". Expected host:port, for example localhost:9092.`,
     )
   }
   return { host: match[1] ?? match[2]!, port }

@@ -253,7 +253,7 @@ describe.each(['token', 'connect'])('while %s hangs', { timeout: 45_000 }, (step
     await eventually(() => hang).toHaveBeenCalled()
     await kafka.close()
     await Promise.all(runs)
-    expect(warnings().match(/offsets are not committed/g)).toHaveLength(2)
+    expect(warnings().match(/failed to commit offsets/g)).toHaveLength(2)
   })
 })
 

@@ -111,7 +111,7 @@ describe('the engine with a real node', () => {
     const engine = connect({ brokers: ['127.0.0.1:1'], callTimeoutMs: 300 })
     await expect(engine.topics(['orders'])).rejects.toMatchObject({
       code: 'NETWORK_EXCEPTION',
-      message: expect.stringMatching(/127\.0\.0\.1:1.*ECONNREFUSED.*Nothing listens/) as string,
+      message: expect.stringMatching(/127\.0\.0\.1:1.*ECONNREFUSED.*Nothing is listening/) as string,
     })
   })
 

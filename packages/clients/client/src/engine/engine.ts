@@ -358,7 +358,7 @@ export class Engine {
     if (!this.metadata.brokers.has(id)) await this.refresh()
     const info = this.metadata.brokers.get(id)
     if (info !== undefined) return info
-    throw new KafkaError('BROKER_NOT_AVAILABLE', `the cluster has no broker ${id} at the moment`, {
+    throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} is not in the current cluster metadata`, {
       errorCode: ErrorCode.BROKER_NOT_AVAILABLE,
       retriable: true,
     })
@@ -433,7 +433,7 @@ export class Engine {
     if (!advertised || !(failure instanceof KafkaError) || error instanceof UnsupportedRequestError) return failure
     if (this.#bootstrap.some((one) => formatAddress(one) === address)) return failure
     const message =
-      `${failure.message} The cluster was reached, and it gave this address for its broker. If the address is wrong for ` +
+      `${failure.message} The cluster is reachable, but advertises this address for its broker. If the address is wrong for ` +
       'this machine, change `advertised.listeners` of the broker.'
     return new KafkaError(failure.code, message, { ...details(failure), cause: error })
   }
@@ -472,7 +472,10 @@ function addressesOf(brokers: readonly string[], { isPlaintext }: EngineOptions)
     throw new KafkaError('INVALID_ARGUMENT', message)
   }
   if (brokers.length === 0) {
-    throw new KafkaError('INVALID_ARGUMENT', '`brokers` is empty. Name at least one, for example localhost:9092.')
+    throw new KafkaError(
+      'INVALID_ARGUMENT',
+      '`brokers` is empty. Specify at least one address, for example localhost:9092.',
+    )
   }
   const addresses = brokers.flatMap((text) => text.split(','))
   const tlsAddress = addresses.find((text) => /(?:\b|_)(?:SSL|TLS):\/\//.test(text))

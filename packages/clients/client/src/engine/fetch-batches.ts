@@ -54,7 +54,7 @@ export async function fetchBatches(
     if (fetched.bytes.length > 0 || offset >= fetched.end) return fetched
     if (offset >= (await localStart(engine, topicPartition, options))) return fetched
     if (await deadline.backOff()) continue
-    const message = `offset ${offset} of ${topicPartition.topic}-${topicPartition.partition} is in an object store, and the broker did not get it in time`
+    const message = `offset ${offset} of ${topicPartition.topic}-${topicPartition.partition} is in tiered storage, and the broker could not fetch it in time`
     throw new KafkaError('REQUEST_TIMED_OUT', message, { errorCode: ErrorCode.REQUEST_TIMED_OUT, retriable: true })
   }
 }

@@ -18,7 +18,7 @@ export function saslOptions(sasl: SASLOptions | Mechanism, logger: Logger): Sasl
       return aws(options)
   }
   throw new KafkaJSSASLAuthenticationError(
-    `there is no SASL mechanism "${sasl.mechanism}". Use plain, scram-sha-256, scram-sha-512, oauthbearer or aws, ` +
+    `unsupported SASL mechanism "${sasl.mechanism}". Use plain, scram-sha-256, scram-sha-512, oauthbearer or aws, ` +
       'or pass your own `authenticationProvider`.',
   )
 }

@@ -154,7 +154,7 @@ export class Batch {
     const whole = this.#buffer.subarray(0, this.#position)
     this.#writeHeader(whole, CompressionCodec.NONE)
     const { records, error } = readRecords(whole, 0)
-    if (records === null) throw new AssertionError(`a batch of this producer cannot be read: ${error}`)
+    if (records === null) throw new AssertionError(`failed to decode a pending producer batch: ${error}`)
     const half = this.#count >> 1
     const halves: [Batch, Batch] = [this.#createEmpty(identity), this.#createEmpty(nextIdentity(identity, half))]
     for (const [i, { key, value, headers, timestampExact }] of records.entries()) {

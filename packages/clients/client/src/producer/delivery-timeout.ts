@@ -9,7 +9,7 @@ export function deliveryTimeout(
   const destination = `topic "${details.topic}"${details.partition === undefined ? '' : ` partition ${details.partition}`}`
   return new KafkaError(
     'REQUEST_TIMED_OUT',
-    `a record for ${destination} was not confirmed within ${timeoutMs} ms: ${reason}`,
+    `a record for ${destination} was not acknowledged within ${timeoutMs} ms: ${reason}`,
     {
       errorCode: ErrorCode.REQUEST_TIMED_OUT,
       retriable: true,

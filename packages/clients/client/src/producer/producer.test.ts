@@ -39,7 +39,7 @@ describe('the producer with a real node', () => {
 
   const later = { serialize: (value: unknown) => Promise.resolve(value as string), deserialize: String }
   it.each<[string | Topic<unknown, unknown>, object, string]>([
-    ['wrong', { key: 'a' }, 'a record needs a `value`'],
+    ['wrong', { key: 'a' }, 'a record requires a `value`'],
     ['wrong', { value: { total: 1 } }, 'the value for topic "wrong" must be a string, a Uint8Array or null'],
     ['wrong', { key: 7, value: 'a' }, 'the key for topic "wrong"'],
     ['wrong', { value: new Uint16Array(2) }, 'the value for topic "wrong"'],
@@ -48,7 +48,7 @@ describe('the producer with a real node', () => {
     ['wrong', { value: 'a', partition: 0.5 }, '`partition` must be an integer'],
     [topic('wrong', { value: string() }), { value: 7 }, 'the serialized value'],
     [topic('wrong', { value: later }), { value: 7 }, 'the serialized value'],
-    [topic('wrong', { key: later }), { key: 7 }, 'a record needs a `value`'],
+    [topic('wrong', { key: later }), { key: 7 }, 'a record requires a `value`'],
   ])('refuses a record with a wrong type, and sends the next one: %# %o', async (to, record, message) => {
     const producer = kafka.producer()
     const refused = producer.send(to, record as { value: null })

@@ -216,7 +216,9 @@ export class Producer {
   ): Promise<RecordMetadata[]> {
     const { signal } = options
     if (this.#sender.transactions !== null) {
-      return Promise.reject(invalid('this producer has a `transactionalId`: begin a transaction and send in it.'))
+      return Promise.reject(
+        invalid('this producer has a `transactionalId`: records must be sent within a transaction.'),
+      )
     }
     if (signal?.aborted === true) return Promise.reject(abortedError(signal))
     const added = this.#add(topic, records, options)
@@ -328,7 +330,7 @@ function encode<K, V>(
   { registry, encryption }: Pick<SerdeContext, 'registry' | 'encryption'>,
 ): Encoded | null | Promise<Encoded | null> {
   if (value === null) return null
-  if (value === undefined) throw invalid('a record needs a `value`. For a tombstone, use `value: null`.')
+  if (value === undefined) throw invalid('a record requires a `value`. For a tombstone, use `value: null`.')
   if (typeof topic === 'string') {
     if (isEncoded(value)) return value
     throw notEncoded(

@@ -209,7 +209,7 @@ export class Sender {
     for (const batch of queue.batches.slice()) {
       if (batch.createdAt + deliveryTimeoutMs > now) return batch.createdAt + deliveryTimeoutMs
       cause = batch.lastError ?? cause
-      const reason = cause?.message ?? 'the brokers take records too slowly.'
+      const reason = cause?.message ?? 'the brokers are not accepting records fast enough.'
       const caveat = batch.attempts > 0 ? ' It may have been stored.' : ''
       const error = deliveryTimeout(deliveryTimeoutMs, `${reason}${caveat}`, {
         topic,

@@ -8,7 +8,7 @@ export function settingsOf(options: ProducerOptions): ProducerSettings {
   const idempotent = options.idempotent ?? acks === 'all'
   if (idempotent && acks !== 'all') {
     throw invalid(
-      "an idempotent producer needs `acks: 'all'`. Set `idempotent: false` if lost and duplicate records are acceptable.",
+      "an idempotent producer requires `acks: 'all'`. Set `idempotent: false` if lost and duplicate records are acceptable.",
     )
   }
   const { transactionalId = null } = options

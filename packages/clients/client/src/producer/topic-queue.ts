@@ -155,7 +155,7 @@ export class TopicQueue {
 
   #blockedReason(): string {
     if (this.#waiting[0]?.records === null) return 'a serializer has not finished.'
-    if (this.#accumulator.isFull) return 'the buffer (`bufferBytes`) is full of records that are not confirmed.'
+    if (this.#accumulator.isFull) return 'the buffer (`bufferBytes`) is full of unacknowledged records.'
     return this.#engine.problem('Metadata')?.message ?? 'the topic is missing, or no broker has sent its metadata.'
   }
 

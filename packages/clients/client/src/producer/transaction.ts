@@ -101,7 +101,7 @@ export class Transaction {
     this.#assertActive()
     const { error } = this.#transactions
     if (error !== null) {
-      const message = `the transaction cannot be committed, because a part of it failed: ${error.message} Abort it, and try again.`
+      const message = `the transaction cannot be committed, because one of its operations failed: ${error.message} Abort it, and try again.`
       throw new KafkaError('TRANSACTION_ABORTABLE', message, { errorCode: 120, cause: error })
     }
     const request = this.#transactions.commit()
@@ -169,7 +169,10 @@ export class Transaction {
   #assertOpen(): void {
     this.#assertNotEnding()
     if (this.#transactions.isCommitUnconfirmed) {
-      throw new KafkaError('INVALID_ARGUMENT', 'this transaction may be committed: call `commit` again, or `abort`')
+      throw new KafkaError(
+        'INVALID_ARGUMENT',
+        'this transaction may have been committed: call `commit` again, or `abort`',
+      )
     }
   }
 
@@ -179,6 +182,6 @@ export class Transaction {
   }
 
   #assertActive(): void {
-    if (!this.isActive) throw new KafkaError('INVALID_ARGUMENT', 'this transaction was committed or aborted already')
+    if (!this.isActive) throw new KafkaError('INVALID_ARGUMENT', 'this transaction was already committed or aborted')
   }
 }

@@ -26,7 +26,7 @@ export async function registryOptionsOf(
   const url = properties.take('url')
   if (url === undefined) return undefined
   if (!splitUrls(url).every((server) => /^https?:\/\//i.test(server) && URL.canParse(server))) {
-    throw invalid('the address of the schema registry must be a URL like http://localhost:8081')
+    throw invalid('the schema registry address must be a URL like http://localhost:8081')
   }
   const tls = await tlsOf(properties)
   const basic = basicAuthentication(properties, sasl)
@@ -80,7 +80,7 @@ function bearerAuthentication(
   }
   const required = (name: string): string => {
     const value = properties.take(name)
-    if (value === undefined) throw invalid(`bearer.auth.credentials.source=OAUTHBEARER needs ${name}`)
+    if (value === undefined) throw invalid(`bearer.auth.credentials.source=OAUTHBEARER requires ${name}`)
     return value
   }
   return bearerOf(

@@ -55,7 +55,7 @@ export async function saslOf(properties: PropertyReader, connection: Connection)
   if (jaas === null) {
     // The message omits the value, which contains the password.
     const syntax = 'MODULE required username="NAME" password="PASSWORD";'
-    throw invalid(`sasl.jaas.config is malformed: write ${syntax} with the semicolon`)
+    throw invalid(`sasl.jaas.config is malformed: expected ${syntax} (including the semicolon)`)
   }
   const mechanism = properties.take('sasl.mechanism')?.toLowerCase()
   if (mechanism !== 'oauthbearer' && mechanism !== 'aws_msk_iam') {
@@ -90,10 +90,10 @@ function passwordLogin(
   if (mechanism === undefined && username === undefined) return null
   if (mechanism !== 'plain' && mechanism !== 'scram-sha-256' && mechanism !== 'scram-sha-512') {
     const supported = 'PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM'
-    throw invalid(`sasl.mechanism=${mechanism ?? ''}: write ${supported}`)
+    throw invalid(`sasl.mechanism=${mechanism ?? ''}: expected ${supported}`)
   }
   if (username === undefined || password === undefined) {
-    throw invalid(`sasl.mechanism=${mechanism} needs sasl.username and sasl.password`)
+    throw invalid(`sasl.mechanism=${mechanism} requires sasl.username and sasl.password`)
   }
   return { mechanism, username, password, ...delegationTokenOption(jaas) }
 }
@@ -118,7 +118,7 @@ async function oauthLogin(
   const clientSecret = setting('sasl.oauthbearer.client.credentials.client.secret', 'clientSecret')
   if (tokenEndpointUrl === undefined || clientId === undefined || clientSecret === undefined) {
     throw invalid(
-      'sasl.mechanism=OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, sasl.oauthbearer.client.id and sasl.oauthbearer.client.secret (or clientId and clientSecret in sasl.jaas.config)',
+      'sasl.mechanism=OAUTHBEARER requires sasl.oauthbearer.token.endpoint.url, sasl.oauthbearer.client.id and sasl.oauthbearer.client.secret (or clientId and clientSecret in sasl.jaas.config)',
     )
   }
   if (connection.loginPolicy !== 'trusted') connection.loginPolicy({ kind: 'oauth', tokenEndpointUrl })
@@ -168,9 +168,9 @@ function iamLogin(jaas: PropertyReader, { brokers, tls, loginPolicy, mskSigner }
     loginPolicy({ kind: 'iam', identity, brokers, verifiesBrokers })
   }
   if (mskSigner === undefined) {
-    throw invalid("MSK IAM needs the option `mskSigner: () => import('aws-msk-iam-sasl-signer-js')`")
+    throw invalid("MSK IAM requires the option `mskSigner: () => import('aws-msk-iam-sasl-signer-js')`")
   }
   const region = MSK_HOST.exec(brokers[0] ?? '')?.[1] ?? awsRegionFromEnvironment()
-  if (region === undefined) throw invalid('MSK IAM needs a region, and bootstrap.servers names none: set AWS_REGION')
+  if (region === undefined) throw invalid('MSK IAM requires a region, and bootstrap.servers names none: set AWS_REGION')
   return mskIam({ signer: mskSigner, region, profile, roleArn, roleSessionName: jaas.take('awsRoleSessionName') })
 }

@@ -38,7 +38,7 @@ export function checkUnapplied(properties: ReadonlyMap<string, string>): string 
   if (unknown.length > 0) {
     // A secret that has slipped onto a line of its own is parsed as a name.
     const shown = unknown.map((name) => (/^[a-z]+([._-][a-z]+)*$/.test(name) ? name : '(a malformed line)'))
-    throw invalid(`ottla does not know the client property ${shown.join(', ')}. Remove it, or check its name`)
+    throw invalid(`unknown client property ${shown.join(', ')}. Remove it, or check its spelling`)
   }
   const set = names.filter((name) => properties.get(name)!.trim() !== '')
   return set.length === 0 ? null : `these client properties are not applied: ${set.join(', ')}`

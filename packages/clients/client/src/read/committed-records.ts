@@ -88,7 +88,7 @@ export async function* committedRecords(
       yield records.filter(({ offset }) => offset < to)
     }
     if (reader.exceedsLimit && decoding.skipsOversized === true) {
-      engine.world.logger.log('warn', 'an oversized batch is skipped', { topic, partition, offset: reader.position })
+      engine.world.logger.log('warn', 'skipped an oversized batch', { topic, partition, offset: reader.position })
       reader.skipBatch()
     } else if (reader.error !== null && reader.position < to) {
       const message = `the record ${partition}:${reader.position} of "${topic}" cannot be read: ${reader.error}`

@@ -163,7 +163,7 @@ export class TopicReader {
       throw new KafkaError(code, message, { topic })
     }
     if (this.#hasState) {
-      this.#engine.world.logger.log('warn', 'a state topic is being reloaded', { topic, reason: event })
+      this.#engine.world.logger.log('warn', 'reloading a state topic', { topic, reason: event })
     }
     this.rewind()
   }
@@ -245,7 +245,7 @@ export class TopicReader {
       const { partition, offset, leaderEpoch } = records.at(-1)!
       this.#lastApplied.set(partition, { offset: offset + 1, leaderEpoch, verifiedInEpoch: leaderEpoch })
     }
-    if (invalid !== null) this.#engine.world.logger.log('warn', 'invalid records are skipped', { topic, ...invalid })
+    if (invalid !== null) this.#engine.world.logger.log('warn', 'skipped invalid records', { topic, ...invalid })
     this.#wake()
   }
 

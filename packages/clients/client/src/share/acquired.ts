@@ -35,11 +35,11 @@ export function* acquiredIn(
     })
   let hasMore = reader.read(records, Infinity)
   for (; reader.exceedsLimit; hasMore = reader.read(records, Infinity)) {
-    warn('an oversized batch is rejected')
+    warn('rejected an oversized batch')
     oversized.push([reader.position, reader.batchEnd])
     reader.skipBatch()
   }
-  if (reader.error !== null) warn('a corrupt batch is released, which counts toward its delivery limit')
+  if (reader.error !== null) warn('released a corrupt batch, which counts toward its delivery limit')
   // Offsets past the last decoded record are released for redelivery instead of being acknowledged as gaps.
   const readUntil = hasMore || reader.error !== null ? reader.position : Infinity
   const missing = (offset: number): Acknowledge => {

@@ -134,7 +134,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
    * call.
    */
   run(handler: ShareRunOptions<R> | ShareRunOptions<R>['eachRecord']): Promise<void> {
-    if (this.#running !== null) throw new KafkaError('INVALID_ARGUMENT', '`run` was called already')
+    if (this.#running !== null) throw new KafkaError('INVALID_ARGUMENT', '`run` was already called')
     const options = typeof handler === 'function' ? { eachRecord: handler } : handler
     checkOptions('`run`', options, SHARE_RUN_OPTIONS)
     this.#running = this.#run(options)
@@ -263,7 +263,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       span?.fail(error)
       const { topic, partition, offset } = record
       const reason = this.#spans.decrypted.redact(topic, error).message
-      this.#engine.world.logger.log('warn', 'a record could not be processed', {
+      this.#engine.world.logger.log('warn', 'failed to process a record', {
         topic,
         partition,
         offset,
@@ -301,7 +301,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       if (cause === 'setup') this.#fail(error)
       if (cause !== 'outage' || this.#stopped) throw error
       const reason = this.#spans.decrypted.redact(record.topic, error).message
-      world.logger.log('warn', 'a record cannot be read yet; retrying', { topic: record.topic, reason })
+      world.logger.log('warn', 'failed to deserialize a record; retrying', { topic: record.topic, reason })
       await sleep(world.clock, OUTAGE_BACKOFF_MS)
     }
   }

@@ -233,7 +233,8 @@ export class ShareSession {
       const partition = [...due.keys()].find((one) => one.topicId === topicId && one.partition === partitionIndex)
       if (partition === undefined) continue
       this.#locks.forget(partition)
-      const message = 'the broker does not renew the locks of records, so other members may process them, too'
+      const message =
+        'the broker does not support renewing acquisition locks, so other members may also process these records'
       const { topic } = partition
       this.#engine.world.logger.log('warn', message, { topic, partition: partitionIndex, reason: errorMessage })
     }

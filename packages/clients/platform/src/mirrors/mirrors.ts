@@ -89,7 +89,7 @@ export class Mirrors {
       order,
     })
     const { links, hasFloor } = await this.stored(options)
-    if (links.has(name) && links.get(name)!.id !== link.previousId) throw invalid(`the mirror "${name}" exists already`)
+    if (links.has(name) && links.get(name)!.id !== link.previousId) throw invalid(`the mirror "${name}" already exists`)
     const set = { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) }
     for (const [topic, topicState] of topicStates) {
       set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({
@@ -234,7 +234,7 @@ export class Mirrors {
 
   async #requireRunning(name: string, options: AdminCallOptions): Promise<MirrorLink> {
     const link = await this.#requireLink(name, options)
-    if (link.order === 'stopping') throw invalid(`the mirror "${name}" was stopped, and cannot run again`)
+    if (link.order === 'stopping') throw invalid(`the mirror "${name}" was stopped, and cannot be resumed`)
     return link
   }
 
@@ -272,7 +272,7 @@ export function randomProducerIdFloor(random: Random): number {
 
 function validateLink(fields: object): MirrorLink {
   const link = parseMirrorLink(JSON.stringify(fields))
-  if (link === null) throw invalid('a setting of the mirror is missing, unknown or has the wrong type')
+  if (link === null) throw invalid('a mirror setting is missing, unknown or has the wrong type')
   for (const address of link.from.split(',')) parseAddress(address)
   // The brokers may run on another operating system than this client.
   if (link.configFile !== undefined && !/^(\/|[A-Za-z]:[\\/])/.test(link.configFile)) {
@@ -282,8 +282,8 @@ function validateLink(fields: object): MirrorLink {
 }
 
 function noSuchMirror(name: string, names: readonly string[]): never {
-  const others = names.length === 0 ? 'This cluster has none' : `The mirrors are: ${names.join(', ')}`
-  throw invalid(`there is no mirror "${name}". ${others}`)
+  const others = names.length === 0 ? 'This cluster has no mirrors' : `Existing mirrors: ${names.join(', ')}`
+  throw invalid(`mirror "${name}" does not exist. ${others}`)
 }
 
 function invalid(message: string): KafkaError {

@@ -59,7 +59,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
   )
   const source = stopped[0]?.[1].sourceClusterId ?? oldCluster.clusterId
   if (source !== oldCluster.clusterId) {
-    throw invalid(`the old source is the cluster ${source}, and not ${oldCluster.clusterId}`)
+    throw invalid(`expected the old source to be cluster ${source}, but found ${oldCluster.clusterId}`)
   }
   const found = await partial(old.topics.describe(stopped.map(([topic]) => topic)))
   for (const error of found.failed.values()) {
@@ -69,7 +69,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
   for (const { name: topic, id, partitions } of found.succeeded) {
     const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.topicStates.get(topic)!
     if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {
-      throw invalid(`the old source has created topic ${topic} again, or has added partitions. Delete the topic there`)
+      throw invalid(`the old source has recreated topic ${topic} or added partitions to it. Delete the topic there`)
     }
     topicStates.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
   }

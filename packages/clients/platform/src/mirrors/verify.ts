@@ -42,8 +42,8 @@ export async function comparePartition(
 function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: boolean) {
   if (source === null) return isCompacted ? 'compacted' : 'only the mirror has this batch'
   if (mirror === null) return isCompacted ? 'compacted' : 'only the source has this batch'
-  if (!isCrcValid(source, 0, source.length)) return 'the batch of the source is damaged'
-  if (!isCrcValid(mirror, 0, mirror.length)) return 'the batch of the mirror is damaged'
+  if (!isCrcValid(source, 0, source.length)) return "the source's batch is corrupt"
+  if (!isCrcValid(mirror, 0, mirror.length)) return "the mirror's batch is corrupt"
   if (batchCrc(source, 0) === batchCrc(mirror, 0)) return 'equal'
   return isCompacted && matchesSourceBatch(mirror, source) ? 'compacted' : 'the checksums differ'
 }

@@ -5,11 +5,11 @@ export function wholeBatches(records: Buffer): Buffer {
   let end = 0
   let size = nextBatch(records, 0)
   while (size > 0 && batchMagic(records, end) === 2) {
-    if (!hasPossibleOffsets(records, end)) throw new Error('the source has sent a batch with impossible offsets')
+    if (!hasPossibleOffsets(records, end)) throw new Error('the source returned a batch with invalid offsets')
     end += size
     size = nextBatch(records, end)
   }
-  if (end === 0 && size === CORRUPT_BATCH) throw new Error('the source has sent a damaged batch')
+  if (end === 0 && size === CORRUPT_BATCH) throw new Error('the source returned a corrupt batch')
   if (end === 0 && size > 0) {
     throw new Error('the source has messages in the format from before Kafka 0.11. Use MirrorMaker for this topic')
   }

@@ -62,7 +62,7 @@ export class TopicLog {
       isTraced: false,
       isolationLevel: 'read_committed',
       // Otherwise one oversized batch would permanently stop every reader of the topic.
-      onOversizedBatch: (batch) => kafka.engine.world.logger.log('warn', 'an oversized batch is skipped', batch),
+      onOversizedBatch: (batch) => kafka.engine.world.logger.log('warn', 'skipped an oversized batch', batch),
     })
     this.#producer = kafka.producer({ traced: 'none' })
   }
@@ -130,6 +130,6 @@ export class TopicLog {
         count++
       }
     }
-    if (count > 0) this.#world.logger.log('warn', 'invalid records are skipped', { topic: this.#topic, count })
+    if (count > 0) this.#world.logger.log('warn', 'skipped invalid records', { topic: this.#topic, count })
   }
 }

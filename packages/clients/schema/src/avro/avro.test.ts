@@ -89,9 +89,9 @@ describe('Avro', () => {
   })
 
   it.each([
-    ['{', 'the schema is not JSON'],
-    ['{"type":"record","name":"1","fields":[]}', '"1" is not a name'],
-    ['["int","int"]', 'a union has the type "int" twice'],
+    ['{', 'the schema is not valid JSON'],
+    ['{"type":"record","name":"1","fields":[]}', 'invalid name "1"'],
+    ['["int","int"]', 'a union contains duplicate type "int"'],
     [JSON.stringify(record({ name: 'a', type: 'int', default: 'x' })), 'the default of the field "a" of "R" is "x"'],
     [JSON.stringify(record({ name: 'a', type: 'int', default: 2 ** 31 })), 'the default of the field "a" of "R"'],
     [JSON.stringify(record({ name: 'a', type: 'R', default: {} })), 'the default of the field "a" of "R"'],

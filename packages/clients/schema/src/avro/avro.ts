@@ -65,6 +65,6 @@ function jsonOf(given: string): unknown {
   try {
     return parseJson(text)
   } catch (error) {
-    throw new SchemaError('INVALID_SCHEMA', `the schema is not JSON: ${(error as Error).message}`)
+    throw new SchemaError('INVALID_SCHEMA', `the schema is not valid JSON: ${(error as Error).message}`)
   }
 }

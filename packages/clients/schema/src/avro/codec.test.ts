@@ -109,7 +109,7 @@ it.each([
 it.each([
   ['the value has "c", but "B" has no such field', record('B', b), { b: 1, c: 1 }],
   ['the value has "c", but "B" has no such field', ['null', record('B', b)], { b: 1, c: 1 }],
-  ['the value has no "b", which "B" needs', record('B', b), {}],
+  ['the value is missing "b", which "B" requires', record('B', b), {}],
   ['the value is 2147483648, but the schema expects int', 'int', 2 ** 31],
   ['the value is 9223372036854775808, but the schema expects long', 'long', 2n ** 63n],
   ['above 2^53 as a bigint', 'long', 2 ** 60],

@@ -71,7 +71,7 @@ class Decoder {
   }
 
   read(writer: Avro, reader: Avro): unknown {
-    if (++this.#depth > MAX_DEPTH) throw new RangeError(`the data has more than ${MAX_DEPTH} levels`)
+    if (++this.#depth > MAX_DEPTH) throw new RangeError(`the data is nested more than ${MAX_DEPTH} levels deep`)
     if (--this.#valuesLeft < 0) throw new RangeError(`the data contains more than ${this.#maxEmpty} zero-length values`)
     spend(STEP)
     const value = this.#readValue(writer, reader)
@@ -141,7 +141,9 @@ class Decoder {
 
   #readSymbol(writer: Enum, reader: Enum): string {
     const symbol = (reader === writer ? writer.symbols : resolveSymbols(writer, reader))[Number(this.#input.long())]
-    if (symbol === undefined) throw new RangeError(`the data has a symbol that "${writer.name}" does not have`)
+    if (symbol === undefined) {
+      throw new RangeError(`the data contains a symbol that enum "${writer.name}" does not define`)
+    }
     return symbol
   }
 

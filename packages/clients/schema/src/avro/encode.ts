@@ -147,7 +147,9 @@ export function selectBranch(type: Union, value: unknown, path = ''): readonly [
   const names = exact.flatMap((branch) => (branch.kind === 'record' ? (wrapperOf(type, branch) ?? []) : []))
   if (names.length > 1) {
     const location = path === '' ? 'the value' : path
-    throw new TypeError(`${location} fits ${names.join(' and ')}. Name its type, for example { ${names[0]}: { ... } }`)
+    throw new TypeError(
+      `${location} is ambiguous: it matches ${names.join(' and ')}. Specify its type, for example { ${names[0]}: { ... } }`,
+    )
   }
   return [exact[0] ?? deepMatches[0] ?? fitting[0]!, value]
 }
@@ -217,7 +219,7 @@ function findFieldMismatch(type: RecordType, value: object): { problem: string; 
     if (Object.hasOwn(value, name)) {
       known++
     } else if (fallback === undefined && !fits(inner, null)) {
-      return { problem: `has no "${name}", which "${type.name}" needs`, quotesData: false }
+      return { problem: `is missing "${name}", which "${type.name}" requires`, quotesData: false }
     }
   }
   if (Object.keys(value).length <= known) return null

@@ -44,11 +44,13 @@ export class AvroParser {
   }
 
   #parseType(json: unknown, enclosingNamespace: string | null): Avro {
-    if (++this.#depth > MAX_DEPTH) throw new SchemaError('TOO_COMPLEX', `the schema has more than ${MAX_DEPTH} levels`)
+    if (++this.#depth > MAX_DEPTH) {
+      throw new SchemaError('TOO_COMPLEX', `the schema is nested more than ${MAX_DEPTH} levels deep`)
+    }
     try {
       if (typeof json === 'string') return this.#byName(json, enclosingNamespace)
       if (Array.isArray(json)) return this.#parseUnion(json, enclosingNamespace)
-      if (!isObject(json)) throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(json)} is not a type`)
+      if (!isObject(json)) throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(json)} is not a valid Avro type`)
       return this.#parseComplex(json, enclosingNamespace)
     } catch (error) {
       throw blame(error, json, null)
@@ -73,7 +75,7 @@ export class AvroParser {
     for (const branch of branches) {
       if (branch.kind === 'union') throw new SchemaError('INVALID_SCHEMA', 'a union must not contain another union')
       const name = isNamed(branch) ? branch.name : branch.kind
-      if (seen.has(name)) throw new SchemaError('INVALID_SCHEMA', `a union has the type "${name}" twice`)
+      if (seen.has(name)) throw new SchemaError('INVALID_SCHEMA', `a union contains duplicate type "${name}"`)
       seen.add(name)
     }
     return { kind: 'union', branches, props: {} }
@@ -83,7 +85,10 @@ export class AvroParser {
     const { type } = json
     if (typeof type === 'object' && type !== null) return this.#parseType(type, enclosingNamespace)
     if (typeof type !== 'string') {
-      throw new SchemaError('INVALID_SCHEMA', `a type has no "type": ${JSON.stringify(json).slice(0, 200)}`)
+      throw new SchemaError(
+        'INVALID_SCHEMA',
+        `a type definition is missing "type": ${JSON.stringify(json).slice(0, 200)}`,
+      )
     }
     const props = customProps(json, type === 'enum' ? ENUM_RESERVED : RESERVED)
     const primitive = PRIMITIVES.find((one) => one === type)
@@ -107,7 +112,7 @@ export class AvroParser {
 
   #childType(json: JsonObject, key: string, enclosingNamespace: string | null): Avro {
     if (json[key] === undefined) {
-      throw new SchemaError('INVALID_SCHEMA', `the type "${String(json['type'])}" has no "${key}"`)
+      throw new SchemaError('INVALID_SCHEMA', `the type "${String(json['type'])}" is missing "${key}"`)
     }
     return atMember(json, key, () => this.#parseType(json[key], enclosingNamespace))
   }
@@ -134,7 +139,9 @@ export class AvroParser {
     const seen = new Set<string>()
     for (const symbol of symbols) {
       checkName(symbol)
-      if (seen.has(symbol)) throw new SchemaError('INVALID_SCHEMA', `"${common.name}" has the symbol "${symbol}" twice`)
+      if (seen.has(symbol)) {
+        throw new SchemaError('INVALID_SCHEMA', `"${common.name}" contains duplicate symbol "${symbol}"`)
+      }
       seen.add(symbol)
     }
     if (fallback !== null && !symbols.includes(fallback as string)) {
@@ -146,7 +153,7 @@ export class AvroParser {
   #parseRecord(json: JsonObject, common: Named): Avro {
     const { fields } = json
     if (!Array.isArray(fields)) {
-      throw new SchemaError('INVALID_SCHEMA', `the record "${common.name}" has no list of fields`)
+      throw new SchemaError('INVALID_SCHEMA', `the record "${common.name}" must have a "fields" array`)
     }
     const isError = json['type'] === 'error'
     const record: RecordType = this.#define({ ...common, kind: 'record', isError, fields: [] as Field[] })
@@ -156,7 +163,7 @@ export class AvroParser {
       const parsed = atMember(field, null, () => this.#parseField(field, record.name, enclosingNamespace))
       if (seen.has(parsed.name)) {
         throw blame(
-          new SchemaError('INVALID_SCHEMA', `"${record.name}" has the field "${parsed.name}" twice`),
+          new SchemaError('INVALID_SCHEMA', `"${record.name}" contains duplicate field "${parsed.name}"`),
           field,
           'name',
         )
@@ -190,7 +197,9 @@ export class AvroParser {
 
 function parseNamed(json: JsonObject, enclosingNamespace: string | null, props: JsonObject): Named {
   const { name, namespace } = json
-  if (typeof name !== 'string') throw new SchemaError('INVALID_SCHEMA', `a type "${String(json['type'])}" has no name`)
+  if (typeof name !== 'string') {
+    throw new SchemaError('INVALID_SCHEMA', `a type of kind "${String(json['type'])}" must have a name`)
+  }
   const full = fullName(name, typeof namespace === 'string' ? namespace : enclosingNamespace)
   for (const part of full.split('.')) checkName(part)
   const own = full.includes('.') ? full.slice(0, full.lastIndexOf('.')) : null
@@ -207,7 +216,7 @@ function checkName(name: string): void {
   if (!NAME.test(name)) {
     throw new SchemaError(
       'INVALID_SCHEMA',
-      `"${name}" is not a name: use letters, digits and _, and begin with a letter or _`,
+      `invalid name "${name}": use letters, digits and _, and begin with a letter or _`,
     )
   }
 }

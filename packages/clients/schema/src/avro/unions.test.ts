@@ -29,7 +29,9 @@ it.each<[unknown, string, unknown]>([
 })
 
 it('does not guess between two records', () => {
-  expect(() => encodeAvro(typeOf(events), { id: 1 })).toThrow('the value fits Opened and Closed. Name its type')
+  expect(() => encodeAvro(typeOf(events), { id: 1 })).toThrow(
+    'the value is ambiguous: it matches Opened and Closed. Specify its type',
+  )
 })
 
 it('reads a decimal with the scale of its writer, and rejects one that does not fit', () => {

@@ -97,12 +97,12 @@ export class Actions {
 export function ruleErrorOf(rule: Rule, failure: Error | null, known: KnownSchema): RuleError {
   if (failure instanceof RuleError) return failure
   if (failure === null) {
-    return new RuleError('RULE_FAILED', rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
+    return new RuleError('RULE_FAILED', rule.name, `rejected the record, because its onSuccess is ${rule.onSuccess}`)
   }
   if (!(failure instanceof SchemaError) && isSensitive(known)) {
-    return new RuleError('RULE_FAILED', rule.name, `has failed. ${HIDDEN}`)
+    return new RuleError('RULE_FAILED', rule.name, `failed. ${HIDDEN}`)
   }
   const status = failure instanceof SchemaError && failure.status !== 404 ? failure.status : null
   const code = failure instanceof SchemaError && failure.code === 'NO_KEY' ? 'NO_KEY' : 'RULE_FAILED'
-  return new RuleError(code, rule.name, `has failed: ${failure.message}`, status)
+  return new RuleError(code, rule.name, `failed: ${failure.message}`, status)
 }

@@ -69,6 +69,6 @@ export function fromCel(value: CelValue): unknown {
   if (isReflectMessage(value, TimestampSchema)) {
     return originals.get(value.message) ?? timestampDate(value.message as Timestamp)
   }
-  if (typeof value === 'object' && value !== null) throw new TypeError('its result has a type that no field can have')
+  if (typeof value === 'object' && value !== null) throw new TypeError('its result has an unsupported type')
   return value
 }

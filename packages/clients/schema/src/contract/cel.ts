@@ -49,13 +49,15 @@ function compileProgram(rule: Rule, text: string): Program {
 /** In `guard ; expression`, a false guard skips the rule. */
 function splitGuard({ name, expr }: Rule): [guard: string, body: string] {
   if (expr.length > MAX_EXPRESSION_LENGTH) {
-    throw new RuleError('INVALID_RULE', name, `has more than ${MAX_EXPRESSION_LENGTH} characters`)
+    throw new RuleError('INVALID_RULE', name, `exceeds ${MAX_EXPRESSION_LENGTH} characters`)
   }
   let [depth, split] = [0, -1]
   for (const { 0: token, index } of expr.matchAll(STRING_OR_DELIMITER)) {
     if (token === ';' && split === -1) split = index
     depth += '([{'.includes(token) ? 1 : ')]}'.includes(token) ? -1 : 0
-    if (depth > MAX_DEPTH) throw new RuleError('INVALID_RULE', name, `has more than ${MAX_DEPTH} levels of brackets`)
+    if (depth > MAX_DEPTH) {
+      throw new RuleError('INVALID_RULE', name, `nests brackets more than ${MAX_DEPTH} levels deep`)
+    }
   }
   return [expr.slice(0, Math.max(split, 0)).trim(), expr.slice(split + 1)]
 }
@@ -78,7 +80,7 @@ export function compileCel(rule: Rule): (schemaRoot: SchemaRoot, value: unknown,
     if (guard !== null && !requireBoolean(guard(variables))) return value
     if (rule.kind === 'TRANSFORM') return fromCel(body(variables))
     if (requireBoolean(body(variables))) return value
-    throw new RuleError('RULE_FAILED', rule.name, `is broken${location}: ${bodyText.trim()}`)
+    throw new RuleError('RULE_FAILED', rule.name, `is violated${location}: ${bodyText.trim()}`)
   }
   if (rule.type === 'CEL') {
     return (schemaRoot, value) =>

@@ -30,7 +30,7 @@ export function checkEncryptable(rule: Rule, field: Field): void {
     throw new RuleError(
       'INVALID_RULE',
       rule.name,
-      `needs a field that can be null after an erasure. Allow null for ${fullName}`,
+      `needs a nullable field to support erasure. Allow null for ${fullName}`,
     )
   }
 }
@@ -105,7 +105,7 @@ export async function checkContract(known: KnownSchema): Promise<void> {
       const example = allFields(known)[0]?.fullName ?? '**.email'
       throw new SchemaError(
         'INVALID_RULE',
-        `the tag ${tags.join(', ')} is for "${pattern}", which matches no field. Write a full name such as ${example}`,
+        `the tag ${tags.join(', ')} applies to "${pattern}", which matches no field. Use a fully qualified name such as ${example}`,
       )
     }
   }

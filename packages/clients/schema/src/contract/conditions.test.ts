@@ -44,14 +44,16 @@ it('names the rule that a record breaks', () => {
     condition('false', { name: 'lenient', onFailure: 'NONE' }),
     HIDE,
   )
-  expect([check(known, 18), check(known, 3)]).toEqual([undefined, 'the rule "r" is broken: message.age >= 18'])
+  expect([check(known, 18), check(known, 3)]).toEqual([undefined, 'the rule "r" is violated: message.age >= 18'])
 })
 
 it('counts an error as a broken rule, and shows no value', () => {
   expect(check(knownOf(HIDE, condition('int(message.home.street) > 0')), 1)).toMatch(
-    /^the rule "r" has failed. The details are hidden/,
+    /^the rule "r" failed. The details are hidden/,
   )
-  expect(check(knownOf(condition(`[1]${'.map(a, [a, a])'.repeat(60)}.all(a, a == a)`)), 1)).toContain('takes too long')
+  expect(check(knownOf(condition(`[1]${'.map(a, [a, a])'.repeat(60)}.all(a, a == a)`)), 1)).toContain(
+    'exceeded the work limit',
+  )
   expect(() => compileConditions(knownOf(condition('true', { type: 'WASM' })))).toThrow('WASM')
 })
 
@@ -74,7 +76,7 @@ const SLOW = condition(`${LIST}.all(a, ${LIST}.all(b, a == b))`)
 it('the rules of a record share one budget, and their number is limited', () => {
   const copies = (count: number): KnownSchema => knownOf(...Array.from({ length: count }, () => SLOW))
   expect(check(copies(1), 1)).toBeUndefined()
-  expect(check(copies(50), 1)).toContain('takes too long')
+  expect(check(copies(50), 1)).toContain('exceeded the work limit')
   expect(() => check(copies(5000), 1)).toThrow('exceeds the limit')
 })
 

@@ -50,7 +50,7 @@ export function compileConditions(known: KnownSchema): Conditions {
           return new RuleError(
             'RULE_FAILED',
             rule.name,
-            'has failed. The details are hidden, because they may show a value',
+            'failed. The details are hidden, because they may reveal a value',
           )
         }
       }

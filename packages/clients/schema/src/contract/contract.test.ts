@@ -115,16 +115,16 @@ describe('CEL', () => {
   it.each([
     ['message.other == null', 'other'],
     ['message.d + 1 == 3', 'no matching overload'],
-    ['message.all.all(a, message.all.all(b, message.all.all(c, true))) || true', 'takes too long'],
-    [`size(["aa"]${'.map(a, a + a)'.repeat(40)}) > 0`, 'takes too long'],
-    [`[1]${'.map(a, [a, a])'.repeat(60)}.all(a, a == a)`, 'takes too long'],
-    [`size(["${'a'.repeat(3000)}"].map(a, a.replace("a", a))) > 0`, 'takes too long'],
-    ['"a".replace("", "", 1000000) == "a"', 'takes too long'],
-    ['message.all.all(a, message.at.getHours("Europe/Paris") >= 0)', 'takes too long'],
-    ['message.all.all(a, "%f".format([1.0]) != "")', 'takes too long'],
-    [`message.all.all(a, ${'missing || '.repeat(10)}true)`, 'takes too long'],
-    ['message.all.all(a, !"0".matches(r"(?i)[a-\\x{ffff}]" + string(a)))', 'takes too long'],
-    [`${'('.repeat(100)}true${')'.repeat(100)}`, 'levels of brackets'],
+    ['message.all.all(a, message.all.all(b, message.all.all(c, true))) || true', 'exceeded the work limit'],
+    [`size(["aa"]${'.map(a, a + a)'.repeat(40)}) > 0`, 'exceeded the work limit'],
+    [`[1]${'.map(a, [a, a])'.repeat(60)}.all(a, a == a)`, 'exceeded the work limit'],
+    [`size(["${'a'.repeat(3000)}"].map(a, a.replace("a", a))) > 0`, 'exceeded the work limit'],
+    ['"a".replace("", "", 1000000) == "a"', 'exceeded the work limit'],
+    ['message.all.all(a, message.at.getHours("Europe/Paris") >= 0)', 'exceeded the work limit'],
+    ['message.all.all(a, "%f".format([1.0]) != "")', 'exceeded the work limit'],
+    [`message.all.all(a, ${'missing || '.repeat(10)}true)`, 'exceeded the work limit'],
+    ['message.all.all(a, !"0".matches(r"(?i)[a-\\x{ffff}]" + string(a)))', 'exceeded the work limit'],
+    [`${'('.repeat(100)}true${')'.repeat(100)}`, 'nests brackets'],
   ])('fails: %#', (expr, reason) => {
     expect(() => check(expr)).toThrow(reason)
   })
@@ -180,6 +180,6 @@ describe('JSONata', () => {
     '$fromMillis(1, "[Y,999999999]")',
     '$count($match($pad("", 3000, "a"), /a*b|a/))',
   ])('ends %s', async (expr) => {
-    await expect(run(expr)).rejects.toThrow('takes too long')
+    await expect(run(expr)).rejects.toThrow('exceeded the work limit')
   })
 })

@@ -58,7 +58,7 @@ export class Contracts {
     if (foreignRules.length > 0) {
       throw new SchemaError(
         'INVALID_RULE',
-        `the schema has rules in a place where Ottla does not execute them (${foreignRules.join(', ')}). Put them into the rule set of the subject ${subjectOf(context)}`,
+        `the schema defines rules in an unsupported location (${foreignRules.join(', ')}). Move them to the rule set of subject ${subjectOf(context)}`,
       )
     }
     return ruleSet === undefined ? plain.data : whenReady(() => this.#execute('WRITE', plain, context))

@@ -166,7 +166,7 @@ class FieldWalker {
     // Only Protobuf has unset messages.
     if (value === null) return null
     if (shape.type === 'ARRAY' ? !Array.isArray(value) : !isPlainObject(value)) {
-      throw new TypeError(`${context?.fullName ?? 'the value'} does not have the type of its schema`)
+      throw new TypeError(`${context?.fullName ?? 'the value'} does not match its schema type`)
     }
     if (shape.members !== undefined) return this.#record(shape, value as Record<string, unknown>, context)
     const [inner] = shape.inner!()

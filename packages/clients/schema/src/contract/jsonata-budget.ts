@@ -37,7 +37,7 @@ export class JsonataBudget {
 
   spend(steps: number): void {
     this.#remaining -= steps > MAX_STEPS_AT_ONCE ? Infinity : steps
-    if (this.#remaining < 0) throw new Error('it takes too long')
+    if (this.#remaining < 0) throw new Error('evaluation exceeded the work limit')
   }
 
   /** In steps. Shared references count each time. Without `isDeep`, the properties of objects are left out. */

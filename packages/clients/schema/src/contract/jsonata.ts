@@ -57,7 +57,7 @@ function meterNodes(expression: jsonata.Expression, budget: JsonataBudget): () =
     expression.assign(
       Symbol.for(`jsonata.__evaluate_${kind}`) as unknown as string,
       (node: AstNode, input: unknown, { base }: Frame, result: unknown) => {
-        if (endedRuns.has(base)) throw new Error('the evaluation has ended')
+        if (endedRuns.has(base)) throw new Error('the evaluation has already finished')
         currentRun = base
         budget.spend(0.5)
         charge(node, input, result)

@@ -40,9 +40,9 @@ export async function migrationOf(
         const apply = async (): Promise<null> => {
           const result = await run(value)
           if (rule.kind === 'CONDITION' && result !== true) {
-            throw new RuleError('RULE_FAILED', rule.name, `is broken: ${rule.expr}`)
+            throw new RuleError('RULE_FAILED', rule.name, `is violated: ${rule.expr}`)
           }
-          if (result === undefined) throw new SchemaError('RULE_FAILED', 'it has no result')
+          if (result === undefined) throw new SchemaError('RULE_FAILED', 'the expression returned no result')
           if (rule.kind === 'TRANSFORM') value = result
           return null
         }

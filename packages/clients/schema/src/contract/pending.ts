@@ -11,7 +11,7 @@ export class Pending extends Error {
   readonly ready: Promise<unknown>
 
   constructor(ready: Promise<unknown>) {
-    super('a key or a library is not loaded yet')
+    super('a required encryption key or library is still loading')
     this.ready = ready
   }
 }

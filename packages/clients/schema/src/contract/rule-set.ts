@@ -119,7 +119,7 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
       throw new RuleError(
         'INVALID_RULE',
         rule.name,
-        `has the type and the tags of "${duplicate.name}". Remove one of them`,
+        `has the same type and tags as "${duplicate.name}". Remove one of them`,
       )
     }
   }
@@ -156,13 +156,11 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
   const { name, kind, type, tags, params, expr, ...stored } = output as v.InferOutput<typeof StoredRuleSchema>
   const modes = MODES[stored.mode]!
   if (modes[0]!.endsWith('GRADE') !== (group === 'migrationRules')) {
-    refuse(`has the mode ${stored.mode}, which is not for ${group}`)
+    refuse(`has the mode ${stored.mode}, which is not valid in ${group}`)
   }
   if (!modes.includes(mode)) return null
   if (!RULE_TYPES_BY_GROUP[group].includes(type)) {
-    refuse(
-      `has the type ${type}, which Ottla does not execute. The types for ${group} are ${RULE_TYPES_BY_GROUP[group].join(', ')}`,
-    )
+    refuse(`has unsupported type ${type}. Supported types in ${group}: ${RULE_TYPES_BY_GROUP[group].join(', ')}`)
   }
   if (isEncryption({ type }) ? kind !== 'TRANSFORM' : expr.trim() === '') {
     refuse(isEncryption({ type }) ? 'must have the kind TRANSFORM' : 'needs an `expr`')
@@ -171,7 +169,7 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
     const parts = text.split(',').map((one) => one.trim())
     const chosen = (parts.length === 1 ? parts[0] : parts[modes.indexOf(mode)]) || fallback
     if (parts.length > modes.length || !ACTIONS.includes(chosen)) {
-      refuse(`has the action "${text}". The actions are ${ACTIONS.join(', ')}, one for each mode`)
+      refuse(`has invalid action "${text}". Specify one of ${ACTIONS.join(', ')} for each mode`)
     }
     if (chosen === 'DLQ' && params['dlq.topic'] === undefined) {
       refuse('has the action DLQ, so it needs the param `dlq.topic`')
@@ -189,10 +187,7 @@ export function allRules(ruleSet: RuleSet): Rule[] {
     const isList =
       rules === null || (Array.isArray(rules) && rules.every((one) => typeof one === 'object' && one !== null))
     if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name))) {
-      throw new SchemaError(
-        'INVALID_RULE',
-        `"${name}" is not a list of rules. A rule set has the lists ${GROUPS.join(', ')}`,
-      )
+      throw new SchemaError('INVALID_RULE', `unknown rule list "${name}". Valid lists: ${GROUPS.join(', ')}`)
     }
   }
   return (['WRITE', 'READ', 'UPGRADE', 'DOWNGRADE'] as const).flatMap((mode) => rulesFor(ruleSet, mode))

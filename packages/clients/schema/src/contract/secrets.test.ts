@@ -12,10 +12,10 @@ const fields = [
 const schema = formats['AVRO']!.parse(JSON.stringify({ type: 'record', name: 'User', fields }), []) as AvroSchema
 
 it.each([
-  [{ pin: 'secret' }, `pin does not fit the schema. ${HIDDEN}`],
-  [{ pin: 1, cards: { secret: { secret: 'secret' } } }, `cards does not fit the schema. ${HIDDEN}`],
-  [{ pin: 1, secret: 1 }, `the value does not fit the schema. ${HIDDEN}`],
-  [{}, 'the value has no "pin", which "User" needs'],
+  [{ pin: 'secret' }, `pin does not match the schema. ${HIDDEN}`],
+  [{ pin: 1, cards: { secret: { secret: 'secret' } } }, `cards does not match the schema. ${HIDDEN}`],
+  [{ pin: 1, secret: 1 }, `the value does not match the schema. ${HIDDEN}`],
+  [{}, 'the value is missing "pin", which "User" requires'],
 ])('reports only names from the schema for %j', (value, message) => {
   const encode = (): Buffer => {
     try {
@@ -27,7 +27,7 @@ it.each([
   expect(encode).toThrow(expect.objectContaining({ message }) as Error)
 })
 
-it.each(['secret is 1, but the schema expects 2', 'the value has no "secret", which "User" needs'])(
+it.each(['secret is 1, but the schema expects 2', 'the value is missing "secret", which "User" requires'])(
   'redacts a foreign error with the wording of an encoder: %s',
   (message) => {
     expect(String(redactError(new TypeError(message), { ruleSet }))).not.toContain('secret')

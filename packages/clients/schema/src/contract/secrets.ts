@@ -54,10 +54,10 @@ export function encryptedFields(known: KnownSchema): EncryptedFields {
  */
 export function redactError(error: unknown, known: Partial<KnownSchema>): unknown {
   if (error instanceof SchemaError || !isSensitive(known)) return error
-  if (error instanceof SyntaxError) return new SyntaxError(`the value is not JSON. ${HIDDEN}`)
+  if (error instanceof SyntaxError) return new SyntaxError(`the value is not valid JSON. ${HIDDEN}`)
   if (isMismatch(error) && !error.quotesData) return error
   const location = isMismatch(error) && error.field !== '' ? error.field : 'the value'
-  return new TypeError(`${location} does not fit the schema. ${HIDDEN}`)
+  return new TypeError(`${location} does not match the schema. ${HIDDEN}`)
 }
 
 /** The dead letter's value: JSON in which tagged and encrypted fields are redacted. */

@@ -78,7 +78,7 @@ function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | 
   const errorOf = (rule: Rule | undefined, value: unknown, location: string): RuleError | null =>
     rule === undefined || !settings.has(rule) || value === null || mayBeCiphertext(value, settings.get(rule)!)
       ? null
-      : new RuleError('RULE_FAILED', rule.name, `is broken: ${location} is not encrypted`)
+      : new RuleError('RULE_FAILED', rule.name, `is violated: ${location} is not encrypted`)
   const last = transforms.at(-1)!
   if (last.type === 'ENCRYPT_PAYLOAD') return ({ data }) => errorOf(last, data, 'the value')
   return (stored) => {

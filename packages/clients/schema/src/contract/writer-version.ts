@@ -18,7 +18,7 @@ function rejectRuleBypass(subject: string, writerSchema: KnownSchema, latest: Kn
   if (bypass === null) return
   throw new SchemaError(
     'RULE_FAILED',
-    `the record is not written, because its schema ${bypass} in the latest version of ${subject}. Write with that version`,
+    `the record was not written, because its schema ${bypass} in the latest version of ${subject}. Write with that version`,
   )
 }
 

@@ -81,7 +81,7 @@ function checkUsage(
     throw new RuleError(
       'INVALID_RULE',
       name,
-      'needs the registry for each person, but Streams state stores cannot wait. Use ENCRYPT for this subject',
+      'requires a registry lookup for each person, but Streams state stores are synchronous. Use ENCRYPT for this subject',
     )
   }
 }
@@ -104,7 +104,7 @@ function findPersonId({ parent, fullName, name: own }: VisitedField, name: strin
   }
   throw new SchemaError(
     'ENCRYPTION_FAILED',
-    `${fullName} needs the id of its person: a string or a whole number in the field ${name}`,
+    `${fullName} requires a person id: a string or an integer in the field ${name}`,
   )
 }
 
@@ -132,7 +132,7 @@ export function mayBeCiphertext(value: unknown, { algorithm, expiryDays, personF
 /** null if the key of the person is erased. */
 function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, location: string): Buffer | null {
   const throwInvalidCiphertext = (): never => {
-    throw new SchemaError('ENCRYPTION_FAILED', `${location} is not a ciphertext with a key of the subject ${subject}`)
+    throw new SchemaError('ENCRYPTION_FAILED', `${location} was not encrypted with a key of the subject ${subject}`)
   }
   if (settings.personField !== undefined) {
     if (bytes.length < KEY_ID_END || bytes[0] !== MAGIC_KEY_ID) throwInvalidCiphertext()

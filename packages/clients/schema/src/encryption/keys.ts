@@ -172,7 +172,7 @@ export class Keys {
       this.#client.request('dek', 'POST', `${kekPath(kekName)}/deks/${encodeSegment(subject)}`, body),
     ).catch((error: unknown) => {
       if (!(error instanceof SchemaError) || error.status !== 403) throw error
-      const remedy = `A user with ALTER_CONFIGS for the topic must run: ottla schema keys ${subject}`
+      const remedy = `A user with ALTER_CONFIGS on the topic must run: ottla schema keys ${subject}`
       if (latest === null) throw new SchemaError('NO_KEY', `${subject} has no data key yet. ${remedy}`, 403)
       warn(`The data key of ${subject} has expired, and stays in use until it is rotated. ${remedy}`)
       return latest

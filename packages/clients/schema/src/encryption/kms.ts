@@ -28,7 +28,7 @@ export function createKms(type: string, keyId: string, env: Environment): Kms {
 function requireEnv(env: Environment, name: string): string {
   const value = env[name]
   if (value === undefined || value === '') {
-    throw new SchemaError('ENCRYPTION_FAILED', `the key needs the environment variable ${name}`)
+    throw new SchemaError('ENCRYPTION_FAILED', `the KMS key requires the environment variable ${name}`)
   }
   return value
 }
@@ -128,7 +128,7 @@ async function post<T>(
 ): Promise<T> {
   const where = `${kms} at ${new URL(request.url).origin}`
   const response = await http.send({ ...request, method: 'POST' }).catch(({ reason }: HttpClientError) => {
-    throw new SchemaError('ENCRYPTION_FAILED', `${where} does not respond (${reason})`, null, true)
+    throw new SchemaError('ENCRYPTION_FAILED', `${where} is not responding (${reason})`, null, true)
   })
   const { status, text } = response
   if (status !== 200) {

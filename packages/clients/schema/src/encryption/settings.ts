@@ -29,8 +29,10 @@ export function parseSettings({ name, type, params }: Rule): Settings {
     ...(isPerson ? ['encrypt.person.field'] : ['encrypt.dek.algorithm', 'encrypt.dek.expiry.days']),
   ]
   const unknown = Object.keys(params).find((one) => !names.includes(one) && !one.startsWith('dlq.'))
-  if (unknown !== undefined) refuse(`has the unknown param ${unknown}. The params of ${type} are ${names.join(', ')}`)
-  const requireParam = (param: string): string => params[param] || refuse(`needs the param ${param}`)
+  if (unknown !== undefined) {
+    refuse(`has unknown parameter ${unknown}. Valid parameters for ${type}: ${names.join(', ')}`)
+  }
+  const requireParam = (param: string): string => params[param] || refuse(`requires the parameter ${param}`)
   const {
     'encrypt.dek.algorithm': given = 'AES256_GCM',
     'encrypt.dek.expiry.days': days = '0',
@@ -38,7 +40,7 @@ export function parseSettings({ name, type, params }: Rule): Settings {
   } = params
   if (!/^\d{1,6}$/.test(days)) refuse('needs a whole number of days in encrypt.dek.expiry.days')
   if (kmsType !== undefined && !KMS_TYPES.some((one) => one === kmsType)) {
-    refuse(`has the KMS ${kmsType}. Ottla has ${KMS_TYPES.join(', ')}`)
+    refuse(`uses unsupported KMS type ${kmsType}. Supported types: ${KMS_TYPES.join(', ')}`)
   }
   return {
     kekName: requireParam('encrypt.kek.name'),
@@ -46,7 +48,7 @@ export function parseSettings({ name, type, params }: Rule): Settings {
     kmsKeyId: params['encrypt.kms.key.id'],
     algorithm:
       ALGORITHMS.find((one) => one === given) ??
-      refuse(`has the algorithm ${given}. Ottla has ${ALGORITHMS.join(', ')}`),
+      refuse(`uses unsupported algorithm ${given}. Supported algorithms: ${ALGORITHMS.join(', ')}`),
     expiryDays: Number(days),
     personField: isPerson ? requireParam('encrypt.person.field') : undefined,
   }

@@ -66,7 +66,7 @@ function boundAssertion(name: string, direction: number, exclusive: string | nul
     if (!isNumber(value) || typeof limit === 'boolean') return null
     const beyond = direction * compareNumbers(value, limit)
     const isBroken = beyond > 0 || (beyond === 0 && (exclusive === null || keywords[exclusive] === true))
-    return isBroken ? `breaks ${name} ${canonicalKey(limit)}` : null
+    return isBroken ? `violates ${name} ${canonicalKey(limit)}` : null
   }
   return [name, check]
 }
@@ -78,7 +78,7 @@ function sizeAssertions(what: string, sizeOf: (value: unknown) => number | null)
       const [size, expected] = [sizeOf(value), numberOf(limit)!]
       spend(size ?? 0)
       return size !== null && (side === 'max' ? size > expected : size < expected)
-        ? `breaks ${side}${what} ${expected}`
+        ? `violates ${side}${what} ${expected}`
         : null
     },
   ])
@@ -87,7 +87,7 @@ function sizeAssertions(what: string, sizeOf: (value: unknown) => number | null)
 function required(value: unknown, names: readonly string[]): string | null {
   spend(names.length)
   const missing = isObject(value) ? names.find((name) => !Object.hasOwn(value, name)) : undefined
-  return missing === undefined ? null : `has no "${missing}"`
+  return missing === undefined ? null : `is missing "${missing}"`
 }
 
 function dependent(value: unknown, all: JsonObject): string | null {
@@ -119,7 +119,7 @@ const ASSERTIONS: ReadonlyMap<string, Assertion> = new Map<string, Assertion>([
     'multipleOf',
     (value, factor) =>
       isNumber(value) && toDecimal(value).remainder(toDecimal(factor)).unscaled !== 0n
-        ? `breaks multipleOf ${canonicalKey(factor)}`
+        ? `violates multipleOf ${canonicalKey(factor)}`
         : null,
   ],
   ...sizeAssertions('Length', (value) => (typeof value === 'string' ? Array.from(value).length : null)),
@@ -133,7 +133,9 @@ const ASSERTIONS: ReadonlyMap<string, Assertion> = new Map<string, Assertion>([
   [
     'uniqueItems',
     (value, isOn: boolean) =>
-      isOn && Array.isArray(value) && new Set(value.map(canonicalKey)).size < value.length ? 'has an item twice' : null,
+      isOn && Array.isArray(value) && new Set(value.map(canonicalKey)).size < value.length
+        ? 'contains duplicate items'
+        : null,
   ],
   ['required', required],
   ['dependentRequired', dependent],

@@ -48,14 +48,16 @@ class Comparison {
     }
     if (reader.kind === 'not') {
       const isWider = writer.kind === 'not' && this.compare(writer.part(), reader.part(), path).length === 0
-      return isWider ? [] : [problem('NOT_TYPE_EXTENDED', `${path}/not`, 'the reader forbids more than the writer')]
+      return isWider
+        ? []
+        : [problem('NOT_TYPE_EXTENDED', `${path}/not`, 'the reader is more restrictive than the writer')]
     }
     if (writer.kind === 'enum') return this.#compareEnumValues(reader, writer.values, path)
     if (isTyped(reader) && isTyped(writer)) return this.#compareTyped(reader, writer, path)
     const isSame = reader.kind === 'if' && writer.kind === 'if' && reader.text === writer.text
     return isSame
       ? []
-      : [problem('TYPE_CHANGED', path, `the reader wants ${nameOf(reader)}, the writer has ${nameOf(writer)}`)]
+      : [problem('TYPE_CHANGED', path, `the reader expects ${nameOf(reader)}, but the writer has ${nameOf(writer)}`)]
   }
 
   /** Returns no problems if one part has none, and otherwise those of the first part. */
@@ -83,7 +85,7 @@ class Comparison {
 
   #compareTyped(reader: TypedView, writer: TypedView, path: string): readonly Problem[] {
     if (reader.kind !== writer.kind && !(reader.kind === 'number' && writer.kind === 'integer')) {
-      return [problem('TYPE_CHANGED', path, `the reader wants ${reader.kind}, the writer has ${writer.kind}`)]
+      return [problem('TYPE_CHANGED', path, `the reader expects ${reader.kind}, but the writer has ${writer.kind}`)]
     }
     if (reader.kind === 'object') return objectProblems(reader, writer, path, this.compare)
     if (reader.kind === 'array') return arrayProblems(reader, writer, path, this.compare)
@@ -103,7 +105,7 @@ function numberProblems(reader: TypedView, writer: TypedView, path: string): Pro
   const fits = factor === null || (typeof old === 'number' && Number.isInteger(old / factor!))
   return fits
     ? found
-    : [...found, problem('MULTIPLE_OF_CHANGED', `${path}/multipleOf`, `the reader wants multiples of ${factor}`)]
+    : [...found, problem('MULTIPLE_OF_CHANGED', `${path}/multipleOf`, `the reader requires multiples of ${factor}`)]
 }
 
 function nameOf(view: View): string {

@@ -44,7 +44,7 @@ export class JsonDocument {
     try {
       this.root = parseJson(text)
     } catch (error) {
-      throw new SchemaError('INVALID_SCHEMA', `the schema is not JSON: ${(error as Error).message}`)
+      throw new SchemaError('INVALID_SCHEMA', `the schema is not valid JSON: ${(error as Error).message}`)
     }
     this.#index = index
     this.#indexLiteralIds(this.root, 0)
@@ -98,12 +98,16 @@ export class JsonDocument {
     if (literalMatch !== undefined) return { document: outermost.document, schema: literalMatch }
     throw new SchemaError(
       'INVALID_SCHEMA',
-      resource === undefined ? `there is no reference with the name "${address}"` : `the schema has no "${reference}"`,
+      resource === undefined
+        ? `unresolved schema reference "${address}"`
+        : `cannot resolve "${reference}" in the schema`,
     )
   }
 
   #indexLiteralIds(json: unknown, depth: number): void {
-    if (depth > MAX_DEPTH) throw new SchemaError('TOO_COMPLEX', `the schema has more than ${MAX_DEPTH} levels`)
+    if (depth > MAX_DEPTH) {
+      throw new SchemaError('TOO_COMPLEX', `the schema is nested more than ${MAX_DEPTH} levels deep`)
+    }
     if (isObject(json)) {
       const { $id, $anchor } = json
       if (typeof $id === 'string' && /[^#]/.test($id)) this.#schemasByLiteralId.set($id.replace(/#$/, ''), json)

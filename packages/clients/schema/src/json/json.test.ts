@@ -71,7 +71,7 @@ describe('JSON Schema', () => {
     const references = [{ name: 'id.json', schema: JSON.stringify(int) }]
     const parse = (schema: object) => jsonFormat.parse(JSON.stringify(schema), references)
     expect(parse({ $ref: 'http://shop/id.json' }).problemsReading(parse(text))).toHaveLength(1)
-    expect(() => parse({ $ref: 'other.json' })).toThrow('there is no reference with the name "other.json"')
+    expect(() => parse({ $ref: 'other.json' })).toThrow('unresolved schema reference "other.json"')
   })
 
   it('says which part of a value is wrong', () => {
@@ -79,8 +79,8 @@ describe('JSON Schema', () => {
     const schema = jsonFormat.parse(JSON.stringify(object({ lines: { type: 'array', items: line } })), [])
     const checked = schema as JsonSchema
     expect(checked.violation({ lines: [{ count: 1 }] })).toBeNull()
-    expect(checked.violation({ lines: [{ count: 1 }, { count: 0 }] })).toBe('lines[1].count breaks minimum 1')
-    expect(checked.violation({ lines: [{}] })).toBe('lines[0] has no "count"')
+    expect(checked.violation({ lines: [{ count: 1 }, { count: 0 }] })).toBe('lines[1].count violates minimum 1')
+    expect(checked.violation({ lines: [{}] })).toBe('lines[0] is missing "count"')
     expect(checked.violation(1)).toBe('the value must have the type object')
   })
 
@@ -92,9 +92,11 @@ describe('JSON Schema', () => {
     }
     const schema = jsonFormat.parse(JSON.stringify(object({ a: { $ref: '#/$defs/0' } }, { $defs })), [])
     const known = { schemaType: 'JSON', schema } as const
-    expect(mismatch({ known, message: null, data: Buffer.from('{"a":1}') })).toContain('the check takes too long')
+    expect(mismatch({ known, message: null, data: Buffer.from('{"a":1}') })).toContain(
+      'validation exceeded the work limit',
+    )
     const writer = jsonFormat.parse('{"enum":[{"a":1}]}', [])
-    expect(schema.problemsReading(writer)[0]!.message).toContain('the check takes too long')
+    expect(schema.problemsReading(writer)[0]!.message).toContain('validation exceeded the work limit')
   })
 
   it('does not stop the process with a slow pattern', () => {

@@ -45,7 +45,7 @@ function removedPropertyProblems(
   const rest = contentModelFor(reader, name)
   if (rest === 'open' || inWriter.kind === 'nothing') return []
   if (rest === 'closed') {
-    return [problem('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL', path, `the reader does not allow "${name}" any more`)]
+    return [problem('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL', path, `the reader no longer allows "${name}"`)]
   }
   return compare(rest, inWriter, path)
 }
@@ -87,10 +87,10 @@ function restProblems(reader: TypedView, writer: TypedView, path: string, compar
   if (inReader === 'open' || inWriter === 'closed') return []
   const at = `${path}/additionalProperties`
   if (inReader === 'closed') {
-    return [problem('ADDITIONAL_PROPERTIES_REMOVED', at, 'the reader allows no other properties any more')]
+    return [problem('ADDITIONAL_PROPERTIES_REMOVED', at, 'the reader no longer allows additional properties')]
   }
   if (inWriter === 'open') {
-    return [problem('ADDITIONAL_PROPERTIES_NARROWED', at, 'the reader restricts other properties')]
+    return [problem('ADDITIONAL_PROPERTIES_NARROWED', at, 'the reader restricts additional properties')]
   }
   return compare(inReader, inWriter, at)
 }

@@ -35,6 +35,6 @@ it.each([
 
 it('limits the work for a lookahead', () => {
   const match = (): boolean => matches('(?=((((a*)*)*)*)*b)', 'a'.repeat(10_000))
-  expect(() => withBudget('the check', match, 3_000_000)).toThrow('takes too long')
+  expect(() => withBudget('the check', match, 3_000_000)).toThrow('work limit')
   expect(() => matches(String.raw`(?=(a))\1`, 'a')).toThrow('is not supported')
 })

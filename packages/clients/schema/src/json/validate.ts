@@ -16,7 +16,7 @@ interface WorkBudget {
 }
 
 const TOO_MUCH_WORK =
-  'the check takes too long, because the schema has too many alternatives. Use fewer anyOf and oneOf inside each other'
+  'validation exceeded the work limit, because the schema has too many alternatives. Reduce the nesting of anyOf and oneOf'
 const MAX_DEPTH = 1000
 
 /** Returns the first violation with its path, or null. Throws RangeError or SchemaError. */
@@ -58,7 +58,9 @@ class Validator {
     const broken = failedAssertion(keywords, value)
     if (broken !== null) return messageAt(path, broken)
     if (this.#scope.push(resource) > MAX_DEPTH) {
-      throw new RangeError(`the data has more than ${MAX_DEPTH} levels, or the schema refers to itself without an end`)
+      throw new RangeError(
+        `the data is nested more than ${MAX_DEPTH} levels deep, or the schema is infinitely recursive`,
+      )
     }
     const evaluated: Evaluated = outer !== null || hasUnevaluated(keywords) ? new Set() : null
     const failure =
@@ -143,7 +145,9 @@ class Validator {
       const failure = listOf(oneOf).map((part) => this.apply(part, value, path, evaluated))
       const fitting = failure.filter((one) => one === null).length
       if (fitting !== 1) {
-        return (fitting === 0 && failure[0]) || messageAt(path, `fits ${fitting} schemas of oneOf, not one`)
+        return (
+          (fitting === 0 && failure[0]) || messageAt(path, `matches ${fitting} schemas of oneOf instead of exactly one`)
+        )
       }
     }
     const isForbidden = not !== undefined && this.apply(not, value, path, null) === null
@@ -180,11 +184,11 @@ class Validator {
     for (const at of fitting) evaluated?.add(at)
     const minMatches = numberOf(minContains) ?? 1
     const maxMatches = numberOf(maxContains) ?? values.length
-    if (fitting.length > maxMatches) return messageAt(path, `breaks maxContains ${maxMatches}`)
+    if (fitting.length > maxMatches) return messageAt(path, `violates maxContains ${maxMatches}`)
     if (fitting.length >= minMatches) return null
     return messageAt(
       path,
-      minMatches === 1 ? 'has no item that matches "contains"' : `breaks minContains ${minMatches}`,
+      minMatches === 1 ? 'has no item that matches "contains"' : `violates minContains ${minMatches}`,
     )
   }
 

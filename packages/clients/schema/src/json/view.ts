@@ -151,7 +151,7 @@ export class Views {
       const parts = schema[kind]
       if (parts === undefined) continue
       if (!Array.isArray(parts) || parts.length === 0) {
-        throw blame(new SchemaError('INVALID_SCHEMA', `"${kind}" must be a list with schemas`), schema, kind)
+        throw blame(new SchemaError('INVALID_SCHEMA', `"${kind}" must be a list of schemas`), schema, kind)
       }
       if (parts.length === 1) views.push(this.of(document, parts[0], references + 1))
       else add({ kind, parts: parts.map(part) }, kind)

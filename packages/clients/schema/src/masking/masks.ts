@@ -129,7 +129,7 @@ export class Masks {
     let at = 0
     for (const subject of names) {
       if (at === MAX_SUBJECTS) {
-        throw new SchemaError('TOO_COMPLEX', `more than ${MAX_SUBJECTS} subjects have the schema`)
+        throw new SchemaError('TOO_COMPLEX', `more than ${MAX_SUBJECTS} subjects use this schema`)
       }
       const versions = await this.#versionsOf(subject)
       ;(at++ < ownCount ? own : referred).push(...versions)

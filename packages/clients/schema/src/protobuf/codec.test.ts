@@ -86,7 +86,9 @@ it('has at most one member of a oneof', () => {
   const type = one.file.messageType[0]!
   const encode = (value: object): Buffer => encodeProto(one, type, value)
   expect(decodeProto(one, type, encode({ phone: 0, name: 'a' }))).toEqual({ phone: 0, name: 'a' })
-  expect(() => encode({ mail: 'a', phone: 1 })).toThrow('phone and mail are both set, but only one of way can be')
+  expect(() => encode({ mail: 'a', phone: 1 })).toThrow(
+    'phone and mail are both set, but oneof way allows only one field',
+  )
   const both = Buffer.concat([encode({ mail: 'a' }), encode({ phone: 1 })])
   expect(decodeProto(one, type, both)).toEqual({ phone: 1, name: '' })
 })

@@ -71,12 +71,14 @@ function writeMessage(
     const oneof = oneofOf(message, field)
     if (oneof !== null) {
       const other = setOneofs.get(oneof)
-      if (other !== undefined) throw new TypeError(`${at} and ${other} are both set, but only one of ${oneof} can be`)
+      if (other !== undefined) {
+        throw new TypeError(`${at} and ${other} are both set, but oneof ${oneof} allows only one field`)
+      }
       setOneofs.set(oneof, at)
     }
     const entry = mapEntry(message, field)
     if (entry !== null) {
-      if (!isPlainObject(given)) throw new TypeError(`${at} must be an object with the keys of the map`)
+      if (!isPlainObject(given)) throw new TypeError(`${at} must be an object, because the field is a map`)
       for (const [key, one] of Object.entries(given)) {
         writeField(parsed, field, entry, { key: keyOf(entry, key), value: one }, writer, at)
       }
@@ -151,7 +153,7 @@ function writeValue(
     writer.ldelim()
   } else if (field.type === ENUM) {
     const number = parsed.enumeration(field.typeName!)!.value.find(({ name }) => name === value)?.number ?? value
-    if (!fitsInteger(number, 32)) throw new TypeError(`${path} has no value ${String(value)}`)
+    if (!fitsInteger(number, 32)) throw new TypeError(`${path} has unknown enum value ${String(value)}`)
     writer.int32(Number(number))
   } else {
     const isFloat = type === 'float' || type === 'double'
@@ -218,7 +220,7 @@ function readMessage(
   depth: number,
 ): Record<string, unknown> {
   const { parsed, reader } = context
-  if (depth > MAX_DEPTH) throw new RangeError(`the message has more than ${MAX_DEPTH} levels`)
+  if (depth > MAX_DEPTH) throw new RangeError(`the message is nested more than ${MAX_DEPTH} levels deep`)
   // Two bytes can expand to a message with defaults for all its fields.
   spend(STEP * (1 + message.field.length))
   const values = new Map<string, unknown>()
@@ -242,7 +244,7 @@ function readMessage(
 const isMerged = ({ type, label }: ProtoField): boolean => type === MESSAGE && label !== LABEL.repeated
 
 function checkEnd({ pos }: protobuf.Reader, end: number): void {
-  if (pos > end) throw new RangeError('a value reaches beyond the end of its message or list')
+  if (pos > end) throw new RangeError('a value extends beyond the end of its message or list')
 }
 
 function skipMessage(reader: protobuf.Reader): ByteRange {

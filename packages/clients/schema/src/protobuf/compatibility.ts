@@ -55,7 +55,7 @@ class Comparison {
       .flatMap((message) => {
         const at = `${path}/${message.name}`
         const same = meteredFind(current, ({ name }) => name === message.name)
-        if (same === undefined) return [problem('MESSAGE_REMOVED', at, `the message "${message.name}" is gone`)]
+        if (same === undefined) return [problem('MESSAGE_REMOVED', at, `the message "${message.name}" was removed`)]
         const name = `${scope}.${message.name}`
         return this.#compareMessages(same, message, at, name, name)
       })
@@ -141,7 +141,7 @@ function requiredProblems(current: ProtoMessage, old: ProtoMessage, path: string
       problem('REQUIRED_FIELD_ADDED', `${path}/${number}`, `the new field "${name}" is required`),
     ),
     ...without(required(old), current).map(({ name, number }) =>
-      problem('REQUIRED_FIELD_REMOVED', `${path}/${number}`, `the required field "${name}" is gone`),
+      problem('REQUIRED_FIELD_REMOVED', `${path}/${number}`, `the required field "${name}" was removed`),
     ),
   ]
 }
@@ -160,7 +160,9 @@ function oneofProblems(current: ProtoMessage, old: ProtoMessage, path: string): 
     const removed = before.filter((number) => !numbers.has(number))
     const moved = memberNumbers.filter((number) => oldOneofs.has(number) && oldOneofs.get(number) !== source)
     if (memberNumbers.length > 0 && removed.length > 0) {
-      return [problem('ONEOF_FIELD_REMOVED', at, `the oneof "${name}" has lost the field ${removed.join(', ')}`)]
+      return [
+        problem('ONEOF_FIELD_REMOVED', at, `the oneof "${name}" no longer contains the field ${removed.join(', ')}`),
+      ]
     }
     if (moved.length > 1) {
       return [problem('MULTIPLE_FIELDS_MOVED_TO_ONEOF', at, `several fields are now in the oneof "${name}"`)]

@@ -90,7 +90,7 @@ function addWellKnown(
     } else if (Object.hasOwn(WELL_KNOWN, path)) {
       addWellKnown(root, protobuf.parse(WELL_KNOWN[path]!, root, { keepCase: true }).imports, references)
     } else if (known === null) {
-      throw new SchemaError('INVALID_SCHEMA', `there is no reference with the name "${path}", which the schema imports`)
+      throw new SchemaError('INVALID_SCHEMA', `the schema imports "${path}", but has no reference with that name`)
     }
   }
 }

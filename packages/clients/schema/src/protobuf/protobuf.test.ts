@@ -101,7 +101,7 @@ describe('Protobuf', () => {
   it.each([
     ['message A {', 'not a valid .proto file'],
     [order('Bill a = 1;'), 'no such Type or Enum'],
-    [file('import "bill.proto";'), 'there is no reference with the name "bill.proto"'],
+    [file('import "bill.proto";'), 'the schema imports "bill.proto", but has no reference with that name'],
   ])('rejects %.40j', (text, reason) => {
     expect(() => protobufFormat.parse(text, [])).toThrow(reason)
   })

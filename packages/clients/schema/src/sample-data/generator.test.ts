@@ -247,7 +247,7 @@ it.each<[Type, unknown, RegExp]>([
     /^the field user\.pin .*pattern \^\(\?<=1\) is not/,
   ],
   ['JSON', object({ code: { type: 'string', pattern: '^a{5}$', maxLength: 2 } }), /^the field code .*does not match/],
-  ['JSON', object({ n: { type: 'integer', minimum: 2, maximum: 1 } }), /^the field n .*breaks m..imum/],
+  ['JSON', object({ n: { type: 'integer', minimum: 2, maximum: 1 } }), /^the field n .*violates m..imum/],
   ['JSON', object({ all: { type: 'array', minItems: 1e9 } }), /^the field all\[\d+\] makes the value too large$/],
   ['JSON', object({ next: { $ref: '#' } }), /^the field next\.next.* needs more than 60 levels$/],
 ])('names the field if it finds no value: %s %#', (type, schema, message) => {

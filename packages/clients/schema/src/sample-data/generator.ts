@@ -39,7 +39,7 @@ export function sampleGenerator(id: number, known: KnownSchema): (options: Sampl
         if (tries < MAX_ATTEMPTS) continue
         throw error instanceof SampleDataError
           ? error
-          : new SampleDataError(ROOT, `does not fit (${(error as Error).message})`)
+          : new SampleDataError(ROOT, `is invalid (${(error as Error).message})`)
       }
     }
   }

@@ -53,7 +53,7 @@ describe.each<[string, StandardSchema<{ id: string; total?: number | undefined }
   })
 
   it('checks writes and reads', async () => {
-    await expect(exchange(json(schema), { id: 'x' })).rejects.toThrow(/^the value does not fit its schema: id: /)
+    await expect(exchange(json(schema), { id: 'x' })).rejects.toThrow(/^the value does not match its schema: id: /)
     const bytes = await json({ type: 'object' }).serialize({ id: 'a', total: 'many' }, context)
     expect(() => json(schema).deserialize(bytes, context)).toThrow(/total: /)
   })
@@ -119,10 +119,10 @@ it('rejects other objects', () => {
   // @ts-expect-error The shape without `z.object`.
   expect(() => json({ id: z.string() })).toThrow('has no keyword')
   // @ts-expect-error No schema.
-  expect(() => json()).toThrow('use json() of ottla/client')
+  expect(() => json()).toThrow('use json() from ottla/client')
   // @ts-expect-error A class.
   expect(() => json(Date)).toThrow('not a plain object')
   expect(() => json({})).toThrow('has no keyword')
   expect(() => json({ type: 'record', name: 'A', fields: [] })).toThrow('use avro()')
-  expect(() => json({ type: 'object', properties: { id: z.string() } })).toThrow('a schema of a library')
+  expect(() => json({ type: 'object', properties: { id: z.string() } })).toThrow("a validation library's schema")
 })

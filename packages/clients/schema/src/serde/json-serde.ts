@@ -84,7 +84,7 @@ function parseJsonSchema(schema: object | string): JsonSchema {
   if (problem !== null) {
     throw new SchemaError(
       'INVALID_SCHEMA',
-      `json() needs a Standard Schema, such as z.object({ ... }), or a JSON Schema, but ${problem}. For JSON without a schema, use json() of ottla/client`,
+      `json() requires a Standard Schema, such as z.object({ ... }), or a JSON Schema, but ${problem}. For JSON without a schema, use json() from ottla/client`,
     )
   }
   return jsonFormat.parse(typeof schema === 'string' ? schema : JSON.stringify(schema), []) as JsonSchema
@@ -96,9 +96,9 @@ function whyNoJsonSchema(schema: unknown): string | null {
   if (!KEYWORDS.some((name) => name in schema)) return 'this object has no keyword such as "type" or "properties"'
   const { type = [] } = schema as { readonly type?: unknown }
   if (![type].flat().every((one) => TYPES.includes(one))) {
-    return type === 'record' ? 'this is an Avro schema: use avro()' : 'its "type" is not a type of JSON'
+    return type === 'record' ? 'this is an Avro schema: use avro()' : 'its "type" is not a JSON Schema type'
   }
-  return hasOnlyJson(schema) ? null : 'this object contains a function, or a schema of a library'
+  return hasOnlyJson(schema) ? null : "this object contains a function or a validation library's schema"
 }
 
 function hasOnlyJson(value: unknown): boolean {

@@ -132,7 +132,7 @@ export class RegistryClient {
     }
     return new SchemaError(
       'FOREIGN_SCHEMA',
-      `the schema ${schemaKey(name)} is not a version of ${subject}, and does not exist or may not be read`,
+      `the schema ${schemaKey(name)} is not a version of ${subject}, and does not exist or is not accessible`,
       404,
     )
   }
@@ -186,12 +186,12 @@ export class RegistryClient {
       const { retriable } = error as { readonly retriable?: boolean }
       // The token provider has failed permanently, which is equivalent to a rejected login.
       if (retriable === false) {
-        const message = `there is no token for the schema registry at ${url}: ${(error as Error).message}`
+        const message = `failed to obtain a token for the schema registry at ${url}: ${(error as Error).message}`
         throw new SchemaError('REGISTRY_FAILED', message, 401, false)
       }
       throw new SchemaError(
         'REGISTRY_FAILED',
-        `the schema registry at ${url} does not respond (${error instanceof HttpClientError ? error.reason : String(error)})`,
+        `the schema registry at ${url} is not responding (${error instanceof HttpClientError ? error.reason : String(error)})`,
         null,
         true,
       )
@@ -200,7 +200,7 @@ export class RegistryClient {
     if (status >= 200 && status < 300) return parseResponse(text, url)
     throw new SchemaError(
       'REGISTRY_FAILED',
-      `the schema registry at ${url} refuses: ${reasonOf(text)} (${status})`,
+      `the schema registry at ${url} rejected the request: ${reasonOf(text)} (${status})`,
       status,
       isTransientStatus(status),
       reasonOf(text),
@@ -308,7 +308,12 @@ function parseResponse(text: string, url: string): unknown {
     // Some registries write null for an absent field.
     return JSON.parse(text, (_name, value: unknown) => value ?? undefined)
   } catch {
-    throw new SchemaError('REGISTRY_FAILED', `the schema registry at ${url} does not respond with JSON`, null, true)
+    throw new SchemaError(
+      'REGISTRY_FAILED',
+      `the schema registry at ${url} returned a response that is not valid JSON`,
+      null,
+      true,
+    )
   }
 }
 

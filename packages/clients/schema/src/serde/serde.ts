@@ -176,7 +176,7 @@ function withId(data: Buffer, id: Registered, context: Context, options: SerdeOp
   const { isInternal, addHeader, part } = context
   if (options.schemaIdLocation !== 'header' || isInternal === true) return withPrefix(id, indexes, data)
   if (addHeader === undefined) {
-    throw new SchemaError('INVALID_USAGE', 'records have no headers here: use `schemaIdLocation: "payload"`')
+    throw new SchemaError('INVALID_USAGE', 'record headers are not available here: use `schemaIdLocation: "payload"`')
   }
   addHeader(headerName(part), header(id, indexes))
   return data
@@ -238,7 +238,7 @@ function prepareRules({ known }: WriterVersion, binding: SerdeBinding): Promise<
     throw new RuleError(
       'INVALID_RULE',
       String(migration['name']),
-      'is a migration, but Streams state stores cannot wait for one',
+      'is a migration, but Streams state stores do not support asynchronous rules',
     )
   }
   return after(contracts?.prepare(known, 'WRITE', ruleContext(binding)), () => contracts?.prepare(known, 'READ')) as
@@ -249,6 +249,6 @@ function prepareRules({ known }: WriterVersion, binding: SerdeBinding): Promise<
 function noRegistry({ topic, part }: Context): never {
   throw new SchemaError(
     'NO_REGISTRY',
-    `the ${part}s of "${topic}" have a schema, but the client has no schema registry. Give it the address: new Kafka({ brokers, registry: 'http://localhost:8081' })`,
+    `the ${part}s of "${topic}" have a schema, but the client has no schema registry. Configure its URL: new Kafka({ brokers, registry: 'http://localhost:8081' })`,
   )
 }

@@ -62,6 +62,6 @@ export function protobuf<T extends object>(
 
 function pathTo(messages: readonly ProtoMessage[], [name, ...rest]: readonly string[]): number[] {
   const at = messages.findIndex((one) => one.name === name)
-  if (at === -1) throw new SchemaError('INVALID_USAGE', `the file has no message "${name}"`)
+  if (at === -1) throw new SchemaError('INVALID_USAGE', `the .proto file does not define message "${name}"`)
   return rest.length === 0 ? [at] : [at, ...pathTo(messages[at]!.nestedType, rest)]
 }

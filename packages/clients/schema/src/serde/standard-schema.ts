@@ -59,7 +59,7 @@ export function jsonSchemaOf(schema: StandardSchema): object {
   } catch (error) {
     throw new SchemaError(
       'INVALID_SCHEMA',
-      `the ${schema['~standard'].vendor} schema cannot be converted to JSON Schema: ${(error as Error).message}. Use only types that JSON has, for example z.iso.datetime() for a time, or pass the JSON Schema too: json(schema, { jsonSchema })`,
+      `the ${schema['~standard'].vendor} schema cannot be converted to JSON Schema: ${(error as Error).message}. Use only JSON types, for example z.iso.datetime() for a time, or pass the JSON Schema too: json(schema, { jsonSchema })`,
     )
   }
   try {
@@ -99,7 +99,7 @@ export function validateOrThrow(schema: StandardSchema, value: unknown): unknown
       const location = Array.from(path, (part) => String(typeof part === 'object' ? part.key : part)).join('.')
       return location === '' ? message : `${location}: ${message}`
     })
-    throw new TypeError(`the value does not fit its schema: ${described.join('; ')}`)
+    throw new TypeError(`the value does not match its schema: ${described.join('; ')}`)
   })
 }
 

@@ -73,7 +73,7 @@ export function hasTextKeys({ keys }: Schema): boolean {
 /** Throws RangeError. */
 export function decimalScale(schema: Schema): number {
   const scale = Number(schema.parameters?.['scale'])
-  if (!Number.isInteger(scale)) throw new RangeError('the schema of a Decimal needs the parameter `scale`')
+  if (!Number.isInteger(scale)) throw new RangeError('the schema of a Decimal requires the parameter `scale`')
   return new Decimal(0n, scale).scale
 }
 

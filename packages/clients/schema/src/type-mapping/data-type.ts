@@ -72,7 +72,9 @@ export class Expansion {
   /** Returns `ANY` for a definition that is already being expanded. */
   expand(definition: unknown, build: () => DataType): DataType {
     if (this.#ancestors.has(definition)) return ANY
-    if (this.#ancestors.size >= MAX_DEPTH) throw new RangeError(`the schema has more than ${MAX_DEPTH} levels`)
+    if (this.#ancestors.size >= MAX_DEPTH) {
+      throw new RangeError(`the schema is nested more than ${MAX_DEPTH} levels deep`)
+    }
     this.#ancestors.add(definition)
     const type = build()
     this.#ancestors.delete(definition)

@@ -134,17 +134,17 @@ export class Catalog {
   validate(command: Command): string | null {
     if ('ids' in command) {
       const unknown = command.ids.find((id) => !this.queries.has(id))
-      return unknown === undefined ? null : `there is no query ${unknown}. \`show queries\` lists all`
+      return unknown === undefined ? null : `query ${unknown} does not exist. List queries with SHOW QUERIES`
     }
     if (command.type === 'drop') {
       return this.sources.has(command.name)
         ? this.#checkNotInUse(command.name, true)
-        : `there is no stream or table ${command.name}`
+        : `stream or table ${command.name} does not exist`
     }
     if (command.type === 'create') {
       const { name } = command.source
       const old = this.sources.get(name)
-      if (old !== undefined && !command.replaces) return `there is a ${old.kind} ${name} already. Drop it first`
+      if (old !== undefined && !command.replaces) return `${old.kind} ${name} already exists. Drop it first`
       if (command.isUpgrade === true) return command.query && this.#validateQuery(command.query, this.ownerOf(name))
       const problem = old === undefined ? null : this.#checkNotInUse(name, false)
       if (problem !== null) return problem
@@ -160,16 +160,16 @@ export class Catalog {
       (one) => one !== replaced && (one.id === id || one.applicationId === applicationId),
     )
     if (duplicate !== undefined) {
-      return duplicate.id === id ? `there is a query ${id} already` : `this query runs already as ${duplicate.id}`
+      return duplicate.id === id ? `query ${id} already exists` : `this query is already running as ${duplicate.id}`
     }
     const needed = [...sources.filter(({ statement }) => statement !== ''), ...(ownsSink ? [] : [sink])]
     const changed = needed.find(({ name, statement }) => this.sources.get(name)?.statement !== statement)
-    return changed === undefined ? null : `${changed.name} has changed in the meantime. Send the statement again`
+    return changed === undefined ? null : `${changed.name} was modified concurrently. Retry the statement`
   }
 
   #checkNotInUse(name: string, terminatesOwner: boolean): string | null {
     const { readers, writers } = this.queriesOf(name)
     const ids = [...readers, ...writers.filter(({ ownsSink }) => !(ownsSink && terminatesOwner))].map(({ id }) => id)
-    return ids.length === 0 ? null : `${ids.join(' and ')} must end first, because of ${name}: terminate ${ids[0]}`
+    return ids.length === 0 ? null : `${name} is in use by ${ids.join(' and ')}. First run: terminate ${ids[0]}`
   }
 }

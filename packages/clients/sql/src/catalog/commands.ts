@@ -189,14 +189,14 @@ async function dropCommand(
   const source = catalog.source(name)
   if (source === undefined && ifExists) return null
   if (source !== undefined && source.kind !== kind) {
-    throw new SqlError(`${source.name} is a ${source.kind}: write drop ${source.kind}`)
+    throw new SqlError(`${source.name} is a ${source.kind}: use drop ${source.kind}`)
   }
   if (source?.isReadOnly === true && deletesTopic) {
     throw new SqlError(`${source.name} is read-only, so its topic cannot be deleted`)
   }
   if (deletesTopic && source !== undefined) await refuseControlTopic(source.topic, environment)
   const other = [...catalog.sources.values()].find((one) => one !== source && one.topic === source?.topic)
-  if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} has the same topic. Drop it first`)
+  if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} uses the same topic. Drop it first`)
   return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
 }
 
@@ -207,10 +207,10 @@ async function planPersistent(
   environment: Environment,
   previous?: PersistentQuery,
 ): Promise<{ readonly sources: Source[]; readonly plan: QueryPlan }> {
-  if (select.limit !== null) throw new SqlError('"limit" is not possible in a persistent query')
+  if (select.limit !== null) throw new SqlError('LIMIT is not supported in a persistent query')
   if (select.orderBy.length > 0) {
     throw new SqlError(
-      '"order by" is not supported here, because results are written to the topic in the order they change',
+      'ORDER BY is not supported here, because results are written to the topic in the order they change',
     )
   }
   const inputs = await resolveInputs(select, catalog, environment, (topics) =>
@@ -248,7 +248,7 @@ async function planInsert(
   const sink = await requireWritable(insert.name, catalog, environment)
   const { sources, plan } = await planPersistent(text, select, catalog, environment)
   if (sink.kind !== 'stream' || plan.kind !== 'stream') {
-    throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
+    throw new SqlError('INSERT INTO ... SELECT requires a stream as source and target')
   }
   if (isTyped(sink) && (isTyped(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
   const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
@@ -277,7 +277,7 @@ async function planInsert(
   const sum = checksum(text)
   for (const writer of writers) {
     if ((await withQuota(environment.cpu, () => checksum(writer.statement))) === sum) {
-      throw new SqlError(`this query runs already as ${writer.id}`)
+      throw new SqlError(`this query is already running as ${writer.id}`)
     }
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
@@ -295,7 +295,7 @@ export async function requireWritable(
 ): Promise<Source> {
   const sink = catalog.source(name)
   if (sink === undefined) {
-    throw new SqlError(`there is no stream or table ${declaredName(name)}. Declare it with "create stream"`)
+    throw new SqlError(`stream or table ${declaredName(name)} does not exist. Declare it with CREATE STREAM`)
   }
   if (sink.isReadOnly) throw new SqlError(`${sink.name} is read-only`)
   await refuseControlTopic(sink.topic, environment)
@@ -374,7 +374,7 @@ async function ensureTopic(
     await refuseControlTopic(name, { kafka })
     const partitions = expected ?? partitionCount(query?.sources[0]!.topic)
     if (partitions === undefined) {
-      throw new SqlError(`there is no topic "${name}". To create it, add for example partitions = 1 to "with"`)
+      throw new SqlError(`topic "${name}" does not exist. To create it, set PARTITIONS in the WITH clause`)
     }
     await writerFor(source, registry)
     await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
@@ -390,12 +390,12 @@ async function ensureTopic(
   }
   for (const [property, value] of Object.entries(currentProperties)) {
     if (property in properties && properties[property] !== `${value}`) {
-      throw new SqlError(`the topic ${name} exists, and its ${property} is ${value}. Leave out the property`)
+      throw new SqlError(`topic ${name} already exists with ${property} = ${value}. Omit the property`)
     }
   }
   if (query === null) return
   if (source.value.format === 'AUTO' && (await groups.committed(query.applicationId)).length === 0) {
-    const advice = `Choose another name. If another query has made it: \`ottla sql "drop ${kind} ${name} delete topic"\``
+    const advice = `Choose another name. If another query created it: \`ottla sql "drop ${kind} ${name} delete topic"\``
     throw new SqlError(`the topic ${name} already exists and was not created by this query. ${advice}`)
   }
   await writerFor(source, registry)

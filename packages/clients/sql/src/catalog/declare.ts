@@ -24,7 +24,7 @@ export async function declareSource(create: Create, statement: string, registry:
   checkProperties(properties, 'declaration')
   const topic = properties['KAFKA_TOPIC']
   if (topic === undefined) {
-    throw new SqlError("a declaration needs its topic: with (kafka_topic = 'orders', value_format = 'json')")
+    throw new SqlError("KAFKA_TOPIC is required. Example: with (kafka_topic = 'orders', value_format = 'json')")
   }
   const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
   const value = parseEncoding(properties, 'VALUE', null)
@@ -47,7 +47,7 @@ export async function declareSource(create: Create, statement: string, registry:
       const name =
         inferred.kind === 'STRUCT' ? inferred.fields.find((field) => isInexact(field.type))!.name : `the ${role}`
       throw new SqlError(
-        `the schema of ${topic} gives ${name} no single, finite type. List the columns in the statement`,
+        `cannot derive a SQL type from the schema of ${topic} for ${name}. List the columns in the statement`,
       )
     }
     if (!isUnwrapped && inferred.kind === 'STRUCT') return inferred.fields.map((field) => ({ ...field, role }))
@@ -60,10 +60,10 @@ export async function declareSource(create: Create, statement: string, registry:
       SCHEMA_TYPES[value.format] === undefined
         ? ''
         : `the registry has no ${value.format} schema for ${topic}-value, so `
-    throw new SqlError(`${reason}the statement needs the columns of the value, for example (id int, total double)`)
+    throw new SqlError(`${reason}the statement must list the value columns, for example (id int, total double)`)
   }
   if (kind === 'table' && keyColumns({ columns }).length === 0) {
-    throw new SqlError('a table needs a key, for example (id int primary key, ...)')
+    throw new SqlError('a table requires a primary key, for example (id int primary key, ...)')
   }
   const draft = { name: declaredName(create.name), kind, topic, columns, key, value, isReadOnly, statement }
   return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
@@ -74,8 +74,8 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
   const { kind, properties } = create
   checkProperties(properties, 'query')
   if (kind !== plan.kind) {
-    const reason = plan.kind === 'table' ? 'the result has one row for each key' : 'each record makes a new row'
-    throw new SqlError(`${reason}: write create ${plan.kind} ${create.name.text} as ...`)
+    const reason = plan.kind === 'table' ? 'the result has one row for each key' : 'each record produces a new row'
+    throw new SqlError(`${reason}: use create ${plan.kind} ${create.name.text} as ...`)
   }
   const key = parseEncoding(properties, 'KEY', first.key)
   const name = isTyped(first) ? declaredName(create.name) : create.name.text
@@ -86,11 +86,11 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
     ({ role, name }) => role === 'value' && !(first.window && /^WINDOW(?:START|END)$/.test(name)),
   )
   if (isTyped({ key }) && values.length === 0) {
-    throw new SqlError('the result needs a column besides its key. as_value(id) copies a key column into the value')
+    throw new SqlError('the result requires a column besides its key. as_value(id) copies a key column into the value')
   }
   const value = parseEncoding(properties, 'VALUE', first.value)
   if (isTyped({ key }) && value.format === 'AUTO') {
-    throw new SqlError('with a KEY_FORMAT, "with" also needs a VALUE_FORMAT')
+    throw new SqlError('VALUE_FORMAT is required when KEY_FORMAT is set')
   }
   const draft = {
     name,
@@ -111,18 +111,18 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
 export function checkKey({ keyNames, keyLabels, kind }: QueryPlan): void {
   const missing = keyLabels.filter((_, at) => keyNames[at] === null)
   if (missing.length > 0) {
-    throw new SqlError(`the key of the result is ${missing.join(' and ')}, so the query must select that, too`)
+    throw new SqlError(`the SELECT list must include the result's key, ${missing.join(' and ')}`)
   }
   if (kind === 'table' && keyNames.length === 0) {
-    throw new SqlError('a table needs a key. Write for example: select 1 as id, count(*) ... group by 1')
+    throw new SqlError('a table requires a key. For example, use: select 1 as id, count(*) ... group by 1')
   }
 }
 
 function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Create): Source {
   const { columns, topic } = source
-  if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`"${topic}" cannot be the name of a topic. Set KAFKA_TOPIC`)
+  if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`invalid topic name "${topic}". Set KAFKA_TOPIC`)
   for (const [at, { name, type, role, header }] of columns.entries()) {
-    if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`two columns are called ${name}`)
+    if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`duplicate column name ${name}`)
     if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_')) {
       throw new SqlError(`${name} is a reserved system column. Rename the column`)
     }

@@ -106,8 +106,8 @@ async function explain(
   if (query === undefined) {
     throw new SqlError(
       'type' in subject
-        ? 'this statement starts no query'
-        : `there is no query ${declaredName(subject)}. \`show queries\` lists all`,
+        ? 'this statement does not start a query, so it cannot be explained'
+        : `query ${declaredName(subject)} does not exist. List queries with SHOW QUERIES`,
     )
   }
   return {

@@ -38,7 +38,7 @@ export function checkProperties(properties: Properties, use: 'declaration' | 'qu
     )
   }
   if ('FORMAT' in properties && ('KEY_FORMAT' in properties || 'VALUE_FORMAT' in properties)) {
-    throw new SqlError('FORMAT is for both the key and the value, so leave out KEY_FORMAT and VALUE_FORMAT')
+    throw new SqlError('FORMAT cannot be combined with KEY_FORMAT or VALUE_FORMAT')
   }
 }
 
@@ -54,7 +54,9 @@ export function integerProperty(properties: Properties, name: string, min: numbe
 export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inherited: Encoding | null): Encoding {
   const specified = (properties[`${part}_FORMAT`] ?? properties['FORMAT'])?.toUpperCase()
   const format = specified === undefined ? inherited?.format : FORMATS.find((one) => one === specified)
-  if (format === undefined) throw new SqlError(`"with" needs ${part}_FORMAT with one of ${FORMATS.join(', ')}`)
+  if (format === undefined) {
+    throw new SqlError(`the WITH clause must set ${part}_FORMAT to one of ${FORMATS.join(', ')}`)
+  }
   const delimiterText = properties[`${part}_DELIMITER`]
   const delimiter =
     delimiterText === undefined
@@ -63,7 +65,9 @@ export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inh
         : undefined
       : (DELIMITERS[delimiterText.toUpperCase()] ?? delimiterText)
   if (delimiter !== undefined && (format !== 'DELIMITED' || delimiter.length !== 1)) {
-    throw new SqlError(`${part}_DELIMITER is one character, TAB or SPACE, and is for the format DELIMITED`)
+    throw new SqlError(
+      `${part}_DELIMITER must be one character, TAB or SPACE, and applies only to the DELIMITED format`,
+    )
   }
   return {
     format,
@@ -80,11 +84,11 @@ function parseSchemaChoice(
 ): Pick<Encoding, 'schemaName' | 'schemaId'> {
   const schemaName = properties[`${part}_SCHEMA_FULL_NAME`] ?? properties[`${part}_AVRO_SCHEMA_FULL_NAME`]
   if (schemaName !== undefined && format !== 'AVRO' && format !== 'PROTOBUF') {
-    throw new SqlError(`${part}_SCHEMA_FULL_NAME is for AVRO and PROTOBUF`)
+    throw new SqlError(`${part}_SCHEMA_FULL_NAME applies only to AVRO and PROTOBUF`)
   }
   const schemaId = integerProperty(properties, `${part}_SCHEMA_ID`, 1)
   if (schemaId !== undefined && SCHEMA_TYPES[format] === undefined) {
-    throw new SqlError(`${part}_SCHEMA_ID is for AVRO, PROTOBUF and JSON_SR`)
+    throw new SqlError(`${part}_SCHEMA_ID applies only to AVRO, PROTOBUF and JSON_SR`)
   }
   return { ...(schemaName !== undefined && { schemaName }), ...(schemaId !== undefined && { schemaId }) }
 }
@@ -99,7 +103,9 @@ function parseNulls(
   const nulls = properties[name]?.toLowerCase()
   const isProtobuf = format === 'PROTOBUF' || format === 'PROTOBUF_NOSR'
   if (isProtobuf && (nulls === 'optional' || nulls === 'wrapper')) return { nulls }
-  if (nulls !== undefined) throw new SqlError(`${name} is OPTIONAL or WRAPPER, and is for PROTOBUF and PROTOBUF_NOSR`)
+  if (nulls !== undefined) {
+    throw new SqlError(`${name} must be OPTIONAL or WRAPPER, and applies only to PROTOBUF and PROTOBUF_NOSR`)
+  }
   if (format === inherited?.format) return inherited.nulls === undefined ? {} : { nulls: inherited.nulls }
   return isProtobuf ? { nulls: 'lost' } : {}
 }
@@ -134,7 +140,7 @@ function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', column
   for (const { name, type } of columns) {
     if ((SCHEMA_TYPES[format] !== undefined || format === 'PROTOBUF_NOSR') && isInexact(type)) {
       throw new SqlError(
-        `the format ${format} needs the exact type of ${name}. Give it one, for example with cast(${name} as double)`,
+        `the format ${format} requires an explicit type for ${name}. Specify one, for example with cast(${name} as double)`,
       )
     }
     if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested(type)) {
@@ -170,7 +176,7 @@ export function parseWindowType({ WINDOW_TYPE: specified, WINDOW_SIZE: size }: P
   if (specified === undefined && size === undefined) return null
   const type = (['tumbling', 'hopping', 'session'] as const).find((one) => one === specified?.toLowerCase())
   if (type === undefined || (type === 'session') !== (size === undefined)) {
-    throw new SqlError("WINDOW_TYPE is 'session', or 'tumbling' or 'hopping' with a WINDOW_SIZE such as '1 hour'")
+    throw new SqlError("WINDOW_TYPE must be 'session', or 'tumbling' or 'hopping' with a WINDOW_SIZE such as '1 hour'")
   }
   return { type, sizeMs: size === undefined ? 0 : duration(new Cursor(size), "WINDOW_SIZE = '1 hour'") }
 }

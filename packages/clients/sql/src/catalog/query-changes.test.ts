@@ -90,7 +90,7 @@ it.each([
   [FOREIGN, 'x = v', 'y = v', 'the join condition'],
   [FOREIGN, ';', ' where z > 0;', '"where"'],
   [table('x, count(*) as n from t group by x'), 'group', 'where y > 0 group', '"where"'],
-  [`set 'ottla.unmask' = 'true'; ${FILTER}`, 'true', 'false', 'also needs --unmask'],
+  [`set 'ottla.unmask' = 'true'; ${FILTER}`, 'true', 'false', 'also requires --unmask'],
 ])('refuses to change `%s` from `%s` to `%s`', async (statement, from, to, message) => {
   const before = await catalogAfter(SOURCES + statement)
   await expect(catalogAfter(statement.replace(from, to), before)).rejects.toThrow(message)
@@ -105,7 +105,7 @@ it('appends a column to a source in use, which a join can never use', async () =
 it('does not start a second copy of an insert after its source was replaced', async () => {
   const insert = 'insert into r select k as j, a as c from s;'
   const catalog = await catalogAfter(SOURCES + insert + S.replace('b int', 'b int, d int'))
-  await expect(catalogAfter(insert, catalog)).rejects.toThrow('runs already as INSERTQUERY_4')
+  await expect(catalogAfter(insert, catalog)).rejects.toThrow('is already running as INSERTQUERY_4')
 })
 
 it.each([1, DIALECT - 1, DIALECT + 1])('can drop a query of dialect %i, but not run or replace it', async (dialect) => {

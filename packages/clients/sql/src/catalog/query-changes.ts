@@ -14,7 +14,7 @@ import { describeChange, incompatibleSourceChange, type Trait } from './source-c
 /** Throws SqlError with the first incompatible difference. */
 export function checkUpgrade(before: PersistentQuery, after: PersistentQuery): void {
   if (before.unmask && !after.unmask) {
-    throw new SqlError(`${before.id} copies tagged fields, so its replacement also needs --unmask`)
+    throw new SqlError(`${before.id} copies tagged fields, so its replacement also requires --unmask`)
   }
   const problem = describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleSourceChange(before.sink, after.sink)
   if (problem !== null) throw upgradeError(before, problem)

@@ -106,7 +106,9 @@ export class SqlClient {
         const lines = decoder.decode(chunk, { stream: true }).split('\n')
         lines[0] = partialLine + lines[0]!
         partialLine = lines.pop()!
-        if (partialLine.length > MAX_LINE_LENGTH) throw new SqlServerError(50_000, 'a line of the response is too long')
+        if (partialLine.length > MAX_LINE_LENGTH) {
+          throw new SqlServerError(50_000, "the SQL server's response contains a line that exceeds the size limit")
+        }
         for (const line of lines) {
           hasEvents = true
           yield parseEvent(line)
@@ -151,14 +153,14 @@ export class SqlClient {
 
   #serverError(response: HttpResponse): SqlServerError {
     const failure = response.tryJson(ErrorResponse)
-    const message = failure?.message ?? `${this.url} has responded with the status ${response.status}`
+    const message = failure?.message ?? `${this.url} responded with status ${response.status}`
     return new SqlServerError(failure?.error_code ?? response.status * 100, message, { offset: failure?.offset })
   }
 
   #connectionError(error: unknown, signal: AbortSignal | undefined): unknown {
     if (error instanceof SqlServerError || signal?.aborted === true) return error
     const message = error instanceof HttpClientError ? error.reason : (error as Error).message
-    return new SqlServerError(0, `no SQL server responds at ${this.url}: ${message}`, { cause: error })
+    return new SqlServerError(0, `cannot reach a SQL server at ${this.url}: ${message}`, { cause: error })
   }
 }
 

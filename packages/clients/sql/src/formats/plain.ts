@@ -14,7 +14,7 @@ export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
   if (kind === 'STRING') return bytes.toString()
   if (kind === 'BYTES') return Buffer.from(bytes)
   if (bytes.length !== FIXED_SIZES[kind]) {
-    throw new BadRecord(`${kind} in the format KAFKA has ${FIXED_SIZES[kind]} bytes, and not ${bytes.length}`)
+    throw new BadRecord(`${kind} in the KAFKA format must be ${FIXED_SIZES[kind]} bytes, not ${bytes.length}`)
   }
   return kind === 'DOUBLE' ? bytes.readDoubleBE() : simplify(Decimal.fromBytes(bytes, 0))
 }
@@ -40,7 +40,9 @@ export function fromDelimited(text: string, fields: readonly Field[], delimiter:
     else if (char === delimiter && !isQuoted) cells.push('')
     else cells[cells.length - 1] += char
   }
-  if (cells.length !== fields.length || isQuoted) throw new BadRecord(`the line does not have ${fields.length} fields`)
+  if (cells.length !== fields.length || isQuoted) {
+    throw new BadRecord(`the DELIMITED record must have ${fields.length} fields`)
+  }
   return cells.map((cell, at) => {
     const { kind } = fields[at]!.type
     if (cell === '') return null

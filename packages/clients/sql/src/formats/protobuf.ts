@@ -35,7 +35,7 @@ export function plainProtobuf(encoding: Encoding, columns: readonly Field[]): Co
 
 function createCodec(encoding: Encoding, columns: readonly Field[]): Codec {
   const schema = formats['PROTOBUF']!.parse(schemaText(structOf(columns), encoding), [])
-  if (!isProtobuf(schema)) throw new SqlError('the columns have no Protobuf schema')
+  if (!isProtobuf(schema)) throw new SqlError('cannot derive a Protobuf schema from the columns')
   const root = { known: { schemaType: 'PROTOBUF', schema }, message: schema.parsed.file.messageType[0]! }
   return {
     encode: (row) => orBadRecord(() => encodeValue(root, protobufValue(row, schema.parsed, root.message))),

@@ -79,7 +79,7 @@ function readKey(source: Source, { topic, key, headers }: RawRecord, reader: Rec
   if (!isTyped(source)) return after(key && reader.key(topic, key, headers), (value) => [value])
   const windowBytes = windowSuffixBytes(source)
   if (windowBytes === 0) return readKeyColumns(source, key, headers, reader)
-  if (key === null || key.length < windowBytes) throw new BadRecord('the key has no window')
+  if (key === null || key.length < windowBytes) throw new BadRecord('the record key is not a windowed key')
   return reader
     .checkWindowedKey(source.topic, key, headers, source.key.format)
     .then(() => readKeyColumns(source, key.subarray(0, -windowBytes), headers, reader))

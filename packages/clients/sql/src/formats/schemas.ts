@@ -163,7 +163,7 @@ export async function schemaWriter(
       data = encode(value)
     } catch (error) {
       throw new BadRecord(
-        `a row does not fit the schema of ${subject}: ${(redactError(error, known) as Error).message}`,
+        `a row does not match the schema of ${subject}: ${(redactError(error, known) as Error).message}`,
       )
     }
     return await bytesToSend(registry, { ...target, data, prefix: prefix({ id }, path) }, { ...destination, subject })

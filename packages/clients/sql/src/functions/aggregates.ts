@@ -43,7 +43,7 @@ type Sum = readonly [exact: Numeric, float: number | null, compensation: number,
 
 function requireNumber(value: Value): Numeric {
   if (isNumber(value)) return value
-  throw new SqlError(`${describeValue(value)} cannot be added up. Write for example sum(total::number)`)
+  throw new SqlError(`cannot sum ${describeValue(value)}. Cast the argument, for example sum(total::number)`)
 }
 
 /** DOUBLE sums omit error compensation, to match ksqlDB's results. */
@@ -129,13 +129,13 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   sum_list: (type, _options, reversible) => {
     const item = itemOf(type)
     if (type.kind !== 'ANY' && (type.kind !== 'ARRAY' || !(item.kind === 'ANY' || isNumeric(item)))) {
-      throw new SqlError('sum_list needs an array of numbers')
+      throw new SqlError('sum_list requires an array of numbers')
     }
     const sum = singleArgAggregates['sum']!(item, [], reversible)
     const forEachItem =
       (change: Aggregate['merge']) =>
       (state: Value, items: Value): Value => {
-        if (!Array.isArray(items)) throw new SqlError(`sum_list needs an array, and not ${describeValue(items)}`)
+        if (!Array.isArray(items)) throw new SqlError(`sum_list requires an array, not ${describeValue(items)}`)
         return (items as Value[]).reduce((sum, number) => (number === null ? sum : change(sum, number)), state)
       }
     return { ...sum, add: forEachItem(sum.add), remove: forEachItem(sum.remove!) }

@@ -35,7 +35,7 @@ export const bytesFunctions: Functions = {
   int_from_bytes: integer,
   bigint_from_bytes: integer,
   double_from_bytes: define(['bytes', 'text?'], DOUBLE, (bytes, order) => {
-    if (bytes.length !== 8) throw new SqlError(`a double needs 8 bytes, and not ${bytes.length}`)
+    if (bytes.length !== 8) throw new SqlError(`a double requires 8 bytes, not ${bytes.length}`)
     return applyByteOrder(bytes, order).readDoubleBE()
   }),
 }
@@ -69,7 +69,7 @@ function normalize(text: string, name: string): string {
 /** Node's decoder silently drops a dangling character, and everything after the first padding. */
 function checkBase64(text: string): void {
   const digits = /^([^=]*)=*$/.exec(text.replaceAll(/\s/g, ''))?.[1]
-  if (digits === undefined || digits.length % 4 === 1) throw new SqlError(`${describeValue(text)} is not base64`)
+  if (digits === undefined || digits.length % 4 === 1) throw new SqlError(`${describeValue(text)} is not valid base64`)
 }
 
 function toBytes(text: string, name: string): Buffer {
@@ -91,10 +91,12 @@ function encodingOf(name: string): BufferEncoding {
 
 /** Keys of undeclared topics arrive as strings if their bytes look like text. */
 function applyByteOrder(value: Value, order = 'BIG_ENDIAN'): Buffer {
-  if (!/^(?:big|little)_endian$/i.test(order)) throw new SqlError("the order is 'BIG_ENDIAN' or 'LITTLE_ENDIAN'")
+  if (!/^(?:big|little)_endian$/i.test(order)) {
+    throw new SqlError("the byte order must be 'BIG_ENDIAN' or 'LITTLE_ENDIAN'")
+  }
   const bytes = typeof value === 'string' || Buffer.isBuffer(value) ? Buffer.from(value) : null
   if (bytes === null || bytes.length === 0 || bytes.length > 8) {
-    throw new SqlError(`an integer needs 1 to 8 bytes, and not ${describeValue(value)}`)
+    throw new SqlError(`an integer requires 1 to 8 bytes, not ${describeValue(value)}`)
   }
   return /^l/i.test(order) ? bytes.reverse() : bytes
 }

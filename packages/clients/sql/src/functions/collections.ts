@@ -84,7 +84,7 @@ export const collectionFunctions: Functions = {
     (items) => extreme(items, -1),
   ),
   array_sort: define(['array', 'text?'], firstArgType, (items, direction = 'asc') => {
-    if (!/^(?:asc|desc)(?:ending)?$/i.test(direction)) throw new SqlError("the direction is 'asc' or 'desc'")
+    if (!/^(?:asc|desc)(?:ending)?$/i.test(direction)) throw new SqlError("the sort direction must be 'asc' or 'desc'")
     const sign = /^a/i.test(direction) ? 1 : -1
     const sorted = items.filter((item) => item !== null).sort((one, other) => sign * order(one, other))
     return [...sorted, ...items.filter((item) => item === null)]
@@ -137,7 +137,7 @@ export function series(from: Numeric, to: Numeric, given: Numeric | undefined): 
   const step = given ?? (distance < 0 ? -1 : 1)
   const length = Math.floor(distance / Number(step)) + 1
   if (!(length >= 1 && length <= MAX_SERIES_LENGTH)) {
-    throw new SqlError(`a series must reach its end within ${MAX_SERIES_LENGTH} steps`)
+    throw new SqlError(`a generated series must reach its end within ${MAX_SERIES_LENGTH} steps`)
   }
   return Array.from({ length }, (_, at) => seriesItem(from, step, at))
 }

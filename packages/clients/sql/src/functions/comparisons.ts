@@ -44,7 +44,7 @@ export function order(left: Value, right: Value): number {
   if (Buffer.isBuffer(left) && isBytes(right)) return left.compare(Buffer.from(right))
   if (Buffer.isBuffer(right) && isBytes(left)) return Buffer.from(left).compare(right)
   if (isTime || typeof left !== typeof right || isNumber(left) || isNumber(right)) {
-    const advice = isTime ? "Write a time like '2026-03-01 10:00:00'" : 'Write for example cast(... as text)'
+    const advice = isTime ? "Use a timestamp such as '2026-03-01 10:00:00'" : 'For example, use cast(... as text)'
     throw new SqlError(`${describeValue(left)} cannot be compared with ${describeValue(right)}. ${advice}`)
   }
   if (typeof left === 'object') return compareComposites(left!, right as object)

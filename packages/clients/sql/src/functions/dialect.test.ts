@@ -151,7 +151,7 @@ it.each([
 })
 
 it.each([
-  ["parse_date('2026-02-30', 'yyyy-MM-dd')", 'does not fit the pattern'],
+  ["parse_date('2026-02-30', 'yyyy-MM-dd')", 'does not match the pattern'],
   ["format_timestamp(at, 'Q' + 'Q')", 'contains the unsupported token QQ'],
   ['2147483647 + n', 'which is not a valid INTEGER'],
   ["lpad(note, 1000000000, 'x')", 'would have more than'],
@@ -164,21 +164,21 @@ it.each([
 })
 
 it.each([
-  ['note * 2', '`note` has the type STRING, but * needs a number'],
+  ['note * 2', '`note` has the type STRING, but * requires a number'],
   ["n = '7'", 'INTEGER cannot be compared with STRING'],
   ['n->a', 'n has the type INTEGER, and only a struct has fields'],
   ['buyer->age', 'unknown field `age`. buyer has: NAME, HOME'],
   ["case when n > 1 then 1 else 'a' end", 'have different types'],
-  ['n and true', 'but and needs a boolean'],
+  ['n and true', 'but and requires a boolean'],
   ['transform(tags, 1)', 'invalid arguments for transform'],
-  ['sum(note)', 'but sum needs a number'],
+  ['sum(note)', 'but sum requires a number'],
   ["format_timestamp(at, 'zzz')", 'unsupported token zzz'],
   ["array[n, 'seven']", 'no common type: INTEGER, STRING'],
   ['n in (note)', 'INTEGER cannot be compared with STRING'],
-  ["concat(note, to_bytes('ff', 'hex'))", 'concat needs bytes'],
+  ["concat(note, to_bytes('ff', 'hex'))", 'concat requires bytes'],
   ['stddev_samp(n)', 'Use stddev_sample'],
   ['sum_list(tags)', 'an array of numbers'],
-  ['correlation(n, note)', 'correlation needs a number'],
+  ['correlation(n, note)', 'correlation requires a number'],
 ])('%s is rejected before the first record', async (expression, message) => {
   await expect(askDeclared(SALES, `select ${expression} from sales`, [])).rejects.toThrow(message)
 })
@@ -196,7 +196,7 @@ it('cube_explode emits each combination once, within the work limit', async () =
   const { rows } = await ask('cube_explode(array[1, nothing, n])')
   expect(jsonText(rows.map((row) => row['IT']))).toBe('[[null,null,null],[null,null,7],[1,null,null],[1,null,7]]')
   expect((await ask('cube_explode(generate_series(1, 40))')).problems).toEqual([
-    expect.stringContaining('too many steps'),
+    expect.stringContaining('exceeded the work limit'),
   ])
 })
 

@@ -25,17 +25,17 @@ it.each([
 
 it.each(['YQ==YQ==', 'YWJjZ'])('reports the malformed base64 %s instead of truncating it', async (text) => {
   const { rows, problems } = await ask(`to_bytes('${text}', 'base64')`)
-  expect([rows[0], problems[0]]).toEqual([{ RESULT: null }, expect.stringContaining('is not base64')])
+  expect([rows[0], problems[0]]).toEqual([{ RESULT: null }, expect.stringContaining('is not valid base64')])
 })
 
 it.each([
-  ['struct(a := 1, A := 2)', 'two fields called A'],
+  ['struct(a := 1, A := 2)', 'duplicate struct field A'],
   ['cast(text as array<int>)', 'STRING cannot be cast to ARRAY<INTEGER>'],
   ['cast(text as bytes)', 'to_bytes'],
   ['cast(items as int)', 'ARRAY<INTEGER> cannot be cast to INTEGER'],
   ['dateadd(months, 1, now())', 'unknown time unit months'],
-  ["date_diff('year', now(), now())", "the unit 'year'"],
-  ["date_trunc('quarter', now())", "the unit 'quarter'"],
+  ["date_diff('year', now(), now())", "unknown unit 'year'"],
+  ["date_trunc('quarter', now())", "unknown unit 'quarter'"],
   ["date_part('doy', now())", "'doy'"],
   ["from_bytes(null, 'utf-16')", 'unknown encoding'],
   ["to_bytes(text, 'utf-16')", 'unknown encoding'],

@@ -61,6 +61,6 @@ export const listedFunctions: readonly { readonly name: string; readonly type: F
 
 export function unknownFunctionError(name: string, at: number): SqlError {
   const similar = [...functionNames, ...aggregateNames].filter((one) => one.startsWith(name.slice(0, 2)))
-  const advice = similar.length === 0 ? '' : ` Some are ${similar.join(', ')}.`
-  return new SqlError(`there is no function ${name}.${advice} \`show functions\` lists all`, at)
+  const advice = similar.length === 0 ? '' : ` Similar functions: ${similar.join(', ')}.`
+  return new SqlError(`function ${name} does not exist.${advice} List functions with SHOW FUNCTIONS`, at)
 }

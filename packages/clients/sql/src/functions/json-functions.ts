@@ -13,7 +13,7 @@ export const jsonFunctions: Functions = {
   extractjsonfield: define(['any', 'text'], STRING, (json, path) => {
     const steps = [...path.slice(1).matchAll(PATH_SEGMENT)]
     if (`$${steps.map(([all]) => all).join('')}` !== path) {
-      throw new SqlError(`'${path}' is not a JSON path. Write for example '$.items[0].product'`)
+      throw new SqlError(`invalid JSON path '${path}'. Example: '$.items[0].product'`)
     }
     const found = steps.reduce<Value>((value, [, name, index, quoted]) => {
       if (Array.isArray(value)) return (value as readonly Value[])[Number(index ?? name)] ?? null

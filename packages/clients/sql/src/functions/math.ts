@@ -80,10 +80,10 @@ function distance(lat1: Numeric, lon1: Numeric, lat2: Numeric, lon2: Numeric, un
     : /^mi(?:les?)?$/i.test(unit)
       ? EARTH_RADIUS_MILES
       : 0
-  if (radius === 0) throw new SqlError(`geo_distance does not know the unit '${unit}'. Write 'km' or 'miles'`)
+  if (radius === 0) throw new SqlError(`unknown unit '${unit}' for geo_distance. Use 'km' or 'miles'`)
   const isBeyond = (limit: number, ...all: Numeric[]): boolean => all.some((one) => Math.abs(Number(one)) > limit)
   if (isBeyond(90, lat1, lat2) || isBeyond(180, lon1, lon2)) {
-    throw new SqlError('a latitude is between -90 and 90, and a longitude between -180 and 180')
+    throw new SqlError('latitude must be between -90 and 90, and longitude between -180 and 180')
   }
   const haversine = (from: Numeric, to: Numeric): number => Math.sin(radians(Number(to) - Number(from)) / 2) ** 2
   const chord = haversine(lat1, lat2) + haversine(lon1, lon2) * Math.cos(radians(lat1)) * Math.cos(radians(lat2))

@@ -25,6 +25,6 @@ export function formatTime(time: Time, pattern: string, zone = 'UTC'): string {
 /** An offset in the text overrides `zone`. */
 export function parseWithPattern(text: string, pattern: string, zone = 'UTC'): Time {
   const instant = withSqlErrors(() => datePattern(pattern).parse(text, TimeZone.of(zone)))
-  if (instant === null) throw new SqlError(`${describeValue(text)} does not fit the pattern '${pattern}'`)
+  if (instant === null) throw new SqlError(`${describeValue(text)} does not match the pattern '${pattern}'`)
   return new Time('timestamp', BigInt(instant.epochMs) * NANOS_PER_MS + BigInt(instant.nanos))
 }

@@ -81,13 +81,13 @@ export const timeFunctions: Functions = {
   date_diff: withUnit(
     define(['text', 'time', 'time'], BIGINT, (unit, from, to) => {
       const ms = unitMs(unit)
-      if (ms === undefined) throw new SqlError(`date_diff does not know the unit '${unit}'. ${UNITS_HINT}`)
+      if (ms === undefined) throw new SqlError(`unknown unit '${unit}' for date_diff. ${UNITS_HINT}`)
       return Number((to.nanos - from.nanos) / (BigInt(ms) * NANOS_PER_MS))
     }),
   ),
 }
 
-const UNITS_HINT = "Write for example 'second', 'minute', 'hour' or 'day'"
+const UNITS_HINT = "For example, use 'second', 'minute', 'hour' or 'day'"
 
 function truncate(unit: string, date: Date): Time {
   const floorTo = (step: number): number => Math.floor(date.getTime() / step) * step
@@ -96,7 +96,7 @@ function truncate(unit: string, date: Date): Time {
   }
   if (unit === 'week') return Time.ofMs(floorTo(DAY_MS) - ((date.getUTCDay() + 6) % 7) * DAY_MS)
   if (['day', 'hour', 'minute', 'second'].includes(unit)) return Time.ofMs(floorTo(unitMs(unit)!))
-  throw new SqlError(`date_trunc does not know the unit '${unit}'. ${UNITS_HINT}`)
+  throw new SqlError(`unknown unit '${unit}' for date_trunc. ${UNITS_HINT}`)
 }
 
 const DATE_PARTS: Readonly<Record<string, (date: Date) => number>> = {
@@ -115,7 +115,7 @@ const DATE_PARTS: Readonly<Record<string, (date: Date) => number>> = {
 function datePart(unit: string, time: Time): number {
   const read = Object.hasOwn(DATE_PARTS, unit.toLowerCase()) ? DATE_PARTS[unit.toLowerCase()] : undefined
   if (read === undefined) {
-    throw new SqlError(`date_part does not know '${unit}'. It knows ${Object.keys(DATE_PARTS).join(', ')}`)
+    throw new SqlError(`unknown field '${unit}' for date_part. Valid fields: ${Object.keys(DATE_PARTS).join(', ')}`)
   }
   return read(time.date)
 }

@@ -59,7 +59,7 @@ it.each([
 })
 
 it.each([
-  ["_time > 'yesterday'", 'Write a time like'],
+  ["_time > 'yesterday'", 'Use a timestamp such as'],
   ['sold > 19875', 'the date 1969-12-31 cannot be compared with the number 19875'],
   ['cast(id as decimal(10, 2))', 'is too large for decimal(10, 2)'],
   ["timestamp 'noon'", "'noon' is not a valid time"],

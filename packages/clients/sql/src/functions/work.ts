@@ -12,7 +12,8 @@ const SMALL_BIGINT_LIMIT = 2n ** 128n
 export class WorkLimitError extends SqlError {}
 
 const budget = new WorkBudget(
-  () => new WorkLimitError('a row needs too many steps. Use smaller values, or fewer functions and windows'),
+  () =>
+    new WorkLimitError('evaluating a row exceeded the work limit. Use smaller values, or fewer functions and windows'),
 )
 
 /** Only the outermost call sets a limit and reports to `onEnd`, so all expressions of a row share its steps. */
@@ -41,7 +42,7 @@ export function chargeFor<T>(value: T, depth = 0): T {
   } else if (value instanceof Decimal) {
     chargeFor(value.unscaled)
   } else {
-    if (depth > MAX_DEPTH) throw new SqlError(`a value has more than ${MAX_DEPTH} levels`)
+    if (depth > MAX_DEPTH) throw new SqlError(`a value is nested more than ${MAX_DEPTH} levels deep`)
     spend(4)
     if (Array.isArray(value)) {
       for (const item of value) chargeFor(item, depth + 1)

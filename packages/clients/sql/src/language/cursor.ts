@@ -34,7 +34,9 @@ export class Cursor {
 
   /** Parses a nested construct, limiting the depth to protect the stack. */
   nested<T>(parse: () => T): T {
-    if (++this.#depth > MAX_NESTING) throw new SqlError(`the query has more than ${MAX_NESTING} levels`, this.next.at)
+    if (++this.#depth > MAX_NESTING) {
+      throw new SqlError(`the query is nested more than ${MAX_NESTING} levels deep`, this.next.at)
+    }
     const parsed = parse()
     this.#depth--
     return parsed
@@ -78,7 +80,9 @@ export class Cursor {
   /** Consumes a name and records whether it was quoted. */
   identifier(what: string, example: string): Name {
     const { at, type } = this.next
-    if (type === 'number') throw new SqlError('a name that begins with a digit needs backquotes, for example `1st`', at)
+    if (type === 'number') {
+      throw new SqlError('a name that begins with a digit must be enclosed in backquotes, for example `1st`', at)
+    }
     return { text: this.name(what, example), isQuoted: type === 'name', at }
   }
 

@@ -205,7 +205,7 @@ function timeLiteral(cursor: Cursor): Expression {
   const { at, text: type } = cursor.take()
   const { text } = cursor.take()
   if (parseTime(text) === null) {
-    throw new SqlError(`'${text}' is not a valid time. Write it like '2026-03-01 10:00:00'`, at)
+    throw new SqlError(`'${text}' is not a valid time. Example: '2026-03-01 10:00:00'`, at)
   }
   const to = { kind: type.toUpperCase() as 'TIME' }
   return callNode(cursor, at, { name: 'cast', args: [value(cursor, text, at)], to })

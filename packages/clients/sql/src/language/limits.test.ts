@@ -27,7 +27,7 @@ it('treats the names of Object.prototype like other names', async () => {
 })
 
 it.each([
-  ['the comment is not closed', '/* '.repeat(10_000)],
+  ['unterminated comment', '/* '.repeat(10_000)],
   ['tokens', `select s in (${'1,'.repeat(60_000)}1) from notes`],
   ['parts', `select s${'.a'.repeat(5000)} from notes`],
   ['joins', `select * from notes ${'join notes on s = s '.repeat(100)}`],

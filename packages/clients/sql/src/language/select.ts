@@ -53,7 +53,9 @@ function resolveSelectItem(expression: Expression, items: Select['items'], findA
   if (type === 'value' && typeof expression.value === 'number') {
     const item = items[expression.value - 1]
     // In ksqlDB, `select 1, count(*) ... group by 1` groups by a constant. Position 1 resolves to that constant.
-    if (item === undefined || isStar(item)) throw new SqlError(`the query has no column number ${text}`, expression.at)
+    if (item === undefined || isStar(item)) {
+      throw new SqlError(`position ${text} is not in the SELECT list`, expression.at)
+    }
     return item.expression
   }
   return (type === 'column' ? findAlias(expression) : undefined) ?? expression
@@ -121,7 +123,7 @@ function parseClauses(cursor: Cursor): Clauses {
   const acceptClause = (...words: readonly string[]): boolean => {
     const { at } = cursor.next
     if (!cursor.accept(...words)) return false
-    if (seen.has(words[0]!)) throw new SqlError(`the query has "${words[0]}" twice`, at)
+    if (seen.has(words[0]!)) throw new SqlError(`duplicate "${words[0]}" clause`, at)
     seen.add(words[0]!)
     return true
   }
@@ -227,6 +229,6 @@ function parseStart(cursor: Cursor): Start | null {
 function limit(cursor: Cursor): number {
   const { at } = cursor.next
   const count = cursor.number('a number', 'limit 10')
-  if (!Number.isInteger(count) || count < 1) throw new SqlError('`limit` needs a positive integer', at)
+  if (!Number.isInteger(count) || count < 1) throw new SqlError('LIMIT must be a positive integer', at)
   return count
 }

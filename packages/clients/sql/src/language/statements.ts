@@ -20,12 +20,12 @@ const CREATE_EXAMPLE =
   "create stream orders (id int key, total double) with (kafka_topic = 'orders', value_format = 'json')"
 const INSERT_EXAMPLE = 'insert into orders (id, total) values (1, 12.5)'
 const SET_EXAMPLE = "set 'auto.offset.reset' = 'earliest'"
-const DESCRIBE_HINT = '`describe NAME` and `explain ID` have the details of one'
+const DESCRIBE_HINT = 'Use `describe NAME` or `explain ID` for details'
 /** Unsupported ksqlDB statements by their leading keywords, with an alternative. */
 const UNSUPPORTED: Readonly<Record<string, string | null>> = {
   alter: 'Use `create or replace`',
   assert: null,
-  print: 'A query can read each topic: select _key, _value from orders emit changes',
+  print: 'A query can read any topic: select _key, _value from orders emit changes',
   'run script': 'Use `ottla sql -f FILE`',
   'create type': null,
   'create source connector': 'Use `ottla connect create`',
@@ -182,7 +182,7 @@ function column(cursor: Cursor, kind: SourceKind): ColumnDefinition {
   const isPrimary = cursor.accept('primary', 'key')
   if (isPrimary || cursor.accept('key')) {
     if (isPrimary === (kind === 'table')) return { name, type, role: 'key' }
-    throw new SqlError('a table has a "primary key", and a stream has a "key"', at)
+    throw new SqlError('use PRIMARY KEY for a table, and KEY for a stream', at)
   }
   if (cursor.accept('headers')) return { name, type, role: 'header' }
   if (!cursor.accept('header', '(')) return { name, type, role: 'value' }
@@ -199,7 +199,7 @@ function parseProperties(cursor: Cursor): Properties {
     const name = (
       cursor.next.type === 'text' ? cursor.take().text : cursor.name('a property', CREATE_EXAMPLE)
     ).toUpperCase()
-    if (seen.has(name)) throw new SqlError(`"with" has ${name} twice`, at)
+    if (seen.has(name)) throw new SqlError(`duplicate property ${name} in the WITH clause`, at)
     seen.add(name)
     cursor.expect('=', CREATE_EXAMPLE)
     const sign = cursor.accept('-') ? '-' : ''

@@ -25,7 +25,7 @@ const PATTERNS: readonly [Token['type'], RegExp][] = [
 export function tokenize(query: string, maxTokens: number = Infinity): Token[] {
   const tokens: Token[] = []
   for (let at = skip(query, 0); at < query.length; at = skip(query, tokens.at(-1)!.end)) {
-    if (tokens.length === maxTokens) throw new SqlError(`the text has more than ${maxTokens} tokens. Split it`, at)
+    if (tokens.length === maxTokens) throw new SqlError(`the script exceeds ${maxTokens} tokens. Split it`, at)
     tokens.push(tokenAt(query, at))
   }
   tokens.push({ type: 'end', text: '', at: query.length, end: query.length })
@@ -39,7 +39,7 @@ function skip(query: string, from: number): number {
       at = SPACE.lastIndex
     } else if (query.startsWith('/*', at)) {
       const end = query.indexOf('*/', at + 2)
-      if (end < 0) throw new UnterminatedQuoteError('the comment is not closed', at)
+      if (end < 0) throw new UnterminatedQuoteError('unterminated comment', at)
       at = end + 2
     } else {
       return at
@@ -54,7 +54,7 @@ function tokenAt(query: string, at: number): Token {
     if (whole !== undefined) return { type, text: withoutQuotes(type, whole), at, end: at + whole.length }
   }
   const quote = query[at]!
-  if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`the quote ${quote} is not closed`, at)
+  if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`unterminated quote ${quote}`, at)
   throw new SqlError(`unexpected character "${quote}"`, at)
 }
 

@@ -51,5 +51,8 @@ function decimalType(cursor: Cursor): SqlType {
   if ([precision, scale].every(Number.isInteger) && precision >= Math.max(1, scale) && precision <= MAX_PRECISION) {
     return decimal(precision, scale)
   }
-  throw new SqlError(`a decimal has 1 to ${MAX_PRECISION} digits, and at most that many after the point`, at)
+  throw new SqlError(
+    `DECIMAL precision must be between 1 and ${MAX_PRECISION}, and the scale must not exceed the precision`,
+    at,
+  )
 }

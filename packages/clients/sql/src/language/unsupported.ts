@@ -9,7 +9,7 @@ const FEATURES: Readonly<Record<string, string>> = {
   '( select': `subqueries are not supported. ${SPLIT_QUERY}`,
   'with ? as (': `common table expressions (WITH) are not supported. ${SPLIT_QUERY}`,
   ') over': 'window functions (OVER) are not supported. Use "group by" with a "window" clause, or topk',
-  'filter ( where': 'FILTER (WHERE ...) is not supported. Write for example count(case when total > 100 then 1 end)',
+  'filter ( where': 'FILTER (WHERE ...) is not supported. For example, use count(case when total > 100 then 1 end)',
   'union select': UNION,
   'union all': UNION,
   'union distinct': UNION,

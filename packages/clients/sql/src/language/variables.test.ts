@@ -16,7 +16,10 @@ it('replaces variables in names, numbers and strings', () => {
 })
 
 it.each([
-  ['show streams;\nselect * from #{t}', "there is no variable t. Write first: define t = '...' (line 2, character 15)"],
+  [
+    'show streams;\nselect * from #{t}',
+    "variable t is not defined. Define it with: define t = '...' (line 2, character 15)",
+  ],
   ["define t = 'a; drop stream b'; select * from #{t}", 'the value of t is neither a name nor a number'],
   ["define t = 'a` join `b'; select * from `#{t}`", 'the value of t is neither a name nor a number'],
   ['define t = 5', 'expected a value in quotes'],

@@ -59,7 +59,7 @@ export class Variables {
       const value = this.#values.get(name.toUpperCase())
       if (value === undefined && type !== 'variable') return whole
       if (value === undefined) {
-        throw new SqlError(`there is no variable ${name}. Write first: define ${name} = '...'`, at)
+        throw new SqlError(`variable ${name} is not defined. Define it with: define ${name} = '...'`, at)
       }
       this.#substitutedLength += value.length
       if (this.#substitutedLength > MAX_SUBSTITUTED_LENGTH) {

@@ -39,8 +39,8 @@ export function window(cursor: Cursor): WindowClause {
     throw new SqlError(`a record can be in at most ${MAX_WINDOWS} windows. Increase "advance by"`, at)
   }
   if (retentionMs !== null && retentionMs < sizeMs + graceMs) {
-    const advice = 'Without "grace period", that is a day'
-    throw new SqlError(`the retention must be at least the size of the window plus its grace. ${advice}`, at)
+    const advice = 'The default grace period is one day'
+    throw new SqlError(`the retention must be at least the window size plus the grace period. ${advice}`, at)
   }
   return { type, sizeMs, advanceMs, graceMs, hasGrace, retentionMs }
 }

@@ -5,7 +5,7 @@ import type { CallExpression } from '../language/syntax.ts'
 export function packArguments(call: CallExpression): CallExpression {
   const { name, args, at } = call
   if (name === 'correlation') {
-    if (args.length !== 2) throw new SqlError('correlation needs two arguments: correlation(x, y)', at)
+    if (args.length !== 2) throw new SqlError('correlation requires two arguments: correlation(x, y)', at)
     return { ...call, args: [{ ...call, name: 'a correlation' }] }
   }
   if (name !== 'topk' || args.length <= 2) return call

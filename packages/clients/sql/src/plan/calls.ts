@@ -87,16 +87,16 @@ export function coerceArgument(kind: Kind, value: Value, expression: Expression,
 
 function describeExpected(kind: Kind, { text }: Expression, functionName: string): string {
   if (kind === 'array' || kind === 'bytes') {
-    return `but ${functionName} needs ${kind === 'array' ? 'an array' : 'bytes'}`
+    return `but ${functionName} requires ${kind === 'array' ? 'an array' : 'bytes'}`
   }
-  const advice = kind === 'map' ? '' : `. Write for example cast(${text} as ${kind === 'time' ? 'timestamp' : kind})`
-  return `but ${functionName} needs a ${kind}${advice}`
+  const advice = kind === 'map' ? '' : `. For example, use cast(${text} as ${kind === 'time' ? 'timestamp' : kind})`
+  return `but ${functionName} requires a ${kind}${advice}`
 }
 
 function checkArity({ name, args, at, isDistinct }: CallExpression, { params, isVariadic }: SqlFunction): void {
   const minArgs = name === 'array' || name === 'map' ? 0 : params.filter((param) => !param.endsWith('?')).length
-  if (isDistinct) throw new SqlError(`${name} cannot have "distinct"`, at)
+  if (isDistinct) throw new SqlError(`${name} does not support DISTINCT`, at)
   if (args.length >= minArgs && (isVariadic || args.length <= params.length)) return
   const expected = params.map((param) => (param.endsWith('?') ? `[${param.slice(0, -1)}]` : param)).join(', ')
-  throw new SqlError(`${name} needs other arguments: ${name}(${expected}${isVariadic ? ', ...' : ''})`, at)
+  throw new SqlError(`invalid arguments for ${name}. Expected ${name}(${expected}${isVariadic ? ', ...' : ''})`, at)
 }

@@ -215,16 +215,19 @@ it.each([
 
 it.each([
   ['select 1 from orders o join payments p on o.id = order_id', 'join PAYMENTS within 1 hour'],
-  ['select 1 from orders o join payments p within 1 hour on o.id = p.id', '"on" compares INTEGER with STRING'],
-  ['select 1 from orders join buyers within 1 hour on buyer = name', '"within" is for two streams'],
-  ['select 1 from orders full join buyers on buyer = name', 'an inner or a left join'],
+  [
+    'select 1 from orders o join payments p within 1 hour on o.id = p.id',
+    'the join condition compares INTEGER with STRING',
+  ],
+  ['select 1 from orders join buyers within 1 hour on buyer = name', 'WITHIN applies only to stream-stream joins'],
+  ['select 1 from orders full join buyers on buyer = name', 'an INNER or LEFT join'],
   ['select 1 from buyers join orders on buyer = name', 'a table cannot be joined with a stream'],
-  ['select 1 from cities c join buyers b on c.city = b.city', 'primary key of the second one: NAME'],
+  ['select 1 from cities c join buyers b on c.city = b.city', 'primary key of the right table: NAME'],
   ['select max(age) from buyers group by city', 'max cannot retract'],
-  ['select * from buyers partition by city', '"partition by" is for streams'],
-  ['select explode(items) from orders group by id', 'explode can only be'],
-  ['select count(*) from orders window tumbling (size 0 hours)', 'must be more than 0'],
-  ['select * from orders where total', 'a condition needs a boolean'],
+  ['select * from buyers partition by city', 'PARTITION BY applies only to streams'],
+  ['select explode(items) from orders group by id', 'explode is allowed only'],
+  ['select count(*) from orders window tumbling (size 0 hours)', 'must be greater than 0'],
+  ['select * from orders where total', 'a condition requires a boolean'],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(ask(query)).rejects.toThrow(message)
 })

@@ -75,7 +75,7 @@ function checkSpecialForm(
   if (name !== 'struct') return
   const seen = new Set<string>()
   for (const field of names.map(declaredName)) {
-    if (seen.has(field)) throw new SqlError(`the struct has two fields called ${field}`, at)
+    if (seen.has(field)) throw new SqlError(`duplicate struct field ${field}`, at)
     seen.add(field)
   }
 }
@@ -166,7 +166,7 @@ function compileCase<Input>(
   const results = parts.filter((_, at) => at % 2 === 1 || at === parts.length - 1)
   const type = commonType(results.map((one) => one.type))
   if (type === null && !results.some((one) => one.isSampled)) {
-    throw new SqlError('the results of "case" have different types. Convert them to one type with cast(... as ...)', at)
+    throw new SqlError('the branches of CASE have different types. Convert them to one type with cast(... as ...)', at)
   }
   return {
     type: type ?? ANY,
@@ -188,11 +188,11 @@ function checkName({ name, at }: CallExpression): void {
     )
   }
   if (name === 'explode') {
-    throw new SqlError('explode can only be in the columns of a query over a stream without groups', at)
+    throw new SqlError('explode is allowed only in the SELECT list of an ungrouped stream query', at)
   }
   if (aggregateNames.includes(name)) {
     throw new SqlError(
-      `${name} cannot be in "where" or inside of another aggregate. To choose groups, use "having"`,
+      `aggregate ${name} is not allowed in WHERE or inside another aggregate. To filter groups, use HAVING`,
       at,
     )
   }

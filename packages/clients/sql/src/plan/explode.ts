@@ -22,7 +22,7 @@ export function planExplode({ items }: Select, context: Context): ExplodePlan | 
   const calls = items.flatMap((item) => (isStar(item) ? [] : callsIn(item.expression)))
   if (calls.length === 0) return null
   const arrays = calls.map(({ args: [arg, ...others], at }) => {
-    if (arg === undefined || others.length > 0) throw new SqlError('explode needs one array: explode(items)', at)
+    if (arg === undefined || others.length > 0) throw new SqlError('explode requires one array: explode(items)', at)
     const typed = compileExpression(arg, context.resolver)
     checkKind('array', typed, arg, 'explode')
     const read = nullOnError(context, typed, arg.text)

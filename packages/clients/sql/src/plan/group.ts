@@ -121,10 +121,10 @@ export class Grouping {
 
   #compileAggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): CompiledExpression<Group> {
     const [factory, maxOptions = 0] = aggregateNamed(isDistinct ? `${name} distinct` : name) ?? []
-    if (factory === undefined) throw new SqlError(`${name} cannot have "distinct"`, at)
+    if (factory === undefined) throw new SqlError(`${name} does not support DISTINCT`, at)
     if (others.length > maxOptions || (arg === undefined && name !== 'count')) {
       const more = maxOptions === 0 ? '' : ` and at most ${maxOptions} constants`
-      throw new SqlError(`${name} needs one argument${more}, for example ${name}(total)`, at)
+      throw new SqlError(`${name} requires one argument${more}, for example ${name}(total)`, at)
     }
     const options = others.map((one) => {
       if (one.type === 'value') return one.value
@@ -137,7 +137,7 @@ export class Grouping {
     const aggregate = factory(typed.type, options, this.#inputKind === 'table' ? reversible : undefined)
     if (this.#inputKind === 'table' && aggregate.remove === undefined) {
       const advice =
-        'Over a table, there are count, sum, sum_list, avg, stddev_sample, correlation, attr, collect_list and histogram'
+        'Tables support count, sum, sum_list, avg, stddev_sample, correlation, attr, collect_list and histogram'
       throw new SqlError(`${name} cannot retract the old value of a row. ${advice}`, at)
     }
     const stateIndex =

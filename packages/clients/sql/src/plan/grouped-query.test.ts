@@ -85,20 +85,20 @@ it.each([
   ],
   [
     'select * from orders group by region',
-    '`*` is not possible with groups. Write the columns of "group by", and for example count(*)',
+    '`*` is not allowed in a grouped query. List the GROUP BY columns and aggregates such as count(*)',
   ],
   [
     'select region from orders where count(*) > 1',
-    'count cannot be in "where" or inside of another aggregate. To choose groups, use "having" (character 33)',
+    'aggregate count is not allowed in WHERE or inside another aggregate. To filter groups, use HAVING (character 33)',
   ],
-  ['select sum(region) from orders', /the text 'EU' cannot be added up/],
+  ['select sum(region) from orders', /cannot sum the text 'EU'/],
   [
     'select total from orders order by total',
-    'a stream is unbounded, so "order by" needs "group by". Or leave out "emit changes" to sort the existing rows (character 35)',
+    'a stream is unbounded, so "order by" requires "group by". Or omit "emit changes" to sort the existing rows (character 35)',
   ],
-  ['select count(*) from orders emit final', '"emit final" needs a window, for example: window tumbling (1 minute)'],
+  ['select count(*) from orders emit final', '"emit final" requires a window, for example: window tumbling (1 minute)'],
   ['select count(*) from orders window tumbling (1 moon)', /^expected a unit of time, but found "moon"/],
-  ['select sum(total, 2) from orders', 'sum needs one argument, for example sum(total) (character 8)'],
+  ['select sum(total, 2) from orders', 'sum requires one argument, for example sum(total) (character 8)'],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(ask(query)).rejects.toThrow(message)
 })

@@ -42,7 +42,7 @@ export function planAggregation(
   context: Context,
 ): PlanOutput {
   const { window, having, orderBy, emit } = select
-  if (window !== null && 'table' in relation) throw new SqlError('only a stream can have a window, and not a table')
+  if (window !== null && 'table' in relation) throw new SqlError('WINDOW requires a stream, not a table')
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
   const { resolver } = grouping
   const { row, ...columns } = projection(select.items, context, { resolver, keys, expand: rejectStar })
@@ -122,7 +122,7 @@ function tombstoneFor(key: Result['key'], window: Window | undefined): Result {
 }
 
 function rejectStar(): never {
-  throw new SqlError('`*` is not possible with groups. Write the columns of "group by", and for example count(*)')
+  throw new SqlError('`*` is not allowed in a grouped query. List the GROUP BY columns and aggregates such as count(*)')
 }
 
 /** The windows of a record share its budget. */

@@ -61,12 +61,9 @@ it.each([
   ],
   [
     'select 1 from orders o join payments p on o.id > p.order',
-    /^"on" compares a column of p with one of the topics before it, for example: on o\.id = p\._key/,
+    /^ON must compare a column of p with a column of a preceding source, for example: on o\.id = p\._key/,
   ],
-  [
-    'select 1 from orders join orders on id = id',
-    'two topics are called orders. Give each a name of its own: orders as other',
-  ],
+  ['select 1 from orders join orders on id = id', 'duplicate source name orders. Add an alias: orders as other'],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(ask(query)).rejects.toThrow(message)
 })

@@ -50,7 +50,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
   const refuse = (problem: string): never => {
     throw new SqlError(problem, join.source.name.at)
   }
-  if (source.window !== null || scope.sources[0]!.window !== null) refuse('a source with windows cannot be joined')
+  if (source.window !== null || scope.sources[0]!.window !== null) refuse('a windowed source cannot be joined')
   const { leftSide, rightSide, key } = compileSides(join, at, keys, context)
   const nullRows: Rows = Array.from({ length: at }, () => null)
   const rightKey = (row: Row): string => rightSide.text([...nullRows, row])
@@ -59,10 +59,12 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
   const method = JOIN_METHODS[join.type]
   const rightKeys = keysOf(at, scope)
   const isOnKey = rightKeys.length === 1 && rightKeys[0]!.identities.includes(rightSide.identity)
-  if (join.within !== null && ('table' in relation || source.kind === 'table')) refuse('"within" is for two streams')
+  if (join.within !== null && ('table' in relation || source.kind === 'table')) {
+    refuse('WITHIN applies only to stream-stream joins')
+  }
   if ('table' in relation) {
     if (source.kind !== 'table') refuse('a table cannot be joined with a stream. Put the stream after "from"')
-    if (!isOnKey) refuse(`two tables are joined on the primary key of the second one: ${rightKeys[0]!.name}`)
+    if (!isOnKey) refuse(`a table-table join must use the primary key of the right table: ${rightKeys[0]!.name}`)
     const left = relation.table
     const right = newestRows(read(at), rightKey, name, context)
     if (key.isUnchanged) {
@@ -72,7 +74,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
           : left[method as 'outerJoin'](right, joiner, { name })
       return { relation: { table }, keys: [key] }
     }
-    if (!isInnerOrLeft(join)) refuse('a join on a foreign key is an inner or a left join')
+    if (!isInnerOrLeft(join)) refuse('a foreign-key join must be an INNER or LEFT join')
     return {
       relation: { table: left[method as 'leftJoin'](right, (_key, rows) => leftSide.text(rows), joiner, { name }) },
       keys,
@@ -92,9 +94,9 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
     return { relation: { stream }, keys: [key] }
   }
   if (source.kind === 'stream' && isTyped(source)) {
-    refuse(`two streams need a join window, for example: join ${source.name} within 1 hour on ...`)
+    refuse(`a stream-stream join requires a join window, for example: join ${source.name} within 1 hour on ...`)
   }
-  if (!isInnerOrLeft(join)) refuse('a stream and a table have an inner or a left join')
+  if (!isInnerOrLeft(join)) refuse('a stream-table join must be an INNER or LEFT join')
   const table = lookupTable(read(at), rightKey, name, { isTable: source.kind === 'table', isOnKey }, context)
   const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, at, context))
   return { relation: { stream }, keys: [key] }
@@ -151,7 +153,7 @@ function compileSides(join: Join, at: number, keys: readonly KeyPart[], context:
   const type = commonType([leftSide.type, rightSide.type])
   if (type === null && !leftSide.isSampled && !rightSide.isSampled) {
     throw new SqlError(
-      `"on" compares ${typeText(leftSide.type)} with ${typeText(rightSide.type)}. Cast one side`,
+      `the join condition compares ${typeText(leftSide.type)} with ${typeText(rightSide.type)}. Cast one side`,
       join.on.at,
     )
   }
@@ -195,7 +197,7 @@ function splitCondition({ on }: Join, at: number, scope: Scope): [Expression, Ex
   const { alias } = scope.sources[at]!
   const example = `on ${scope.sources[0]!.alias}.id = ${alias}._key`
   throw new SqlError(
-    `"on" compares a column of ${alias} with one of the topics before it, for example: ${example}. Other conditions belong in "where"`,
+    `ON must compare a column of ${alias} with a column of a preceding source, for example: ${example}. Move other conditions to WHERE`,
     on.at,
   )
 }

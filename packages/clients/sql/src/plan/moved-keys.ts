@@ -44,7 +44,7 @@ export function withoutSuperseded<V>(
       if (key === null || origin === null || owners.accept(key, origin, isDeletion)) {
         return context.forward({ key, value })
       }
-      onProblem("a table's key occurs in several partitions, so the one with its newest timestamp applies")
+      onProblem('a table key occurs in several partitions; using the row with the newest timestamp')
     }
   }
   return updates.processValues(filter, { name: `${name}-owners`, stores: [store], value: typedJson as Serde<V> })

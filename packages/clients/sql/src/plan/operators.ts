@@ -77,7 +77,7 @@ function comparer(
   if (one.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, toTimestamp(b))
   if (commonType([one, other]) !== null || isTimeComparison(one, other) || isTimeComparison(other, one)) return order
   throw new SqlError(
-    `${typeText(one)} cannot be compared with ${typeText(other)}. Write for example cast(... as string)`,
+    `${typeText(one)} cannot be compared with ${typeText(other)}. For example, use cast(... as string)`,
     call.at,
   )
 }

@@ -157,7 +157,7 @@ function checkNames(columns: readonly SelectedColumn<never>[]): void {
   const names = new Set<string>()
   for (const { name, text, at } of columns) {
     if (names.has(name)) {
-      throw new SqlError(`two columns are called ${name}. Give this one another name: ${text} as other`, at)
+      throw new SqlError(`duplicate column name ${name}. Add an alias: ${text} as other`, at)
     }
     names.add(name)
   }
@@ -181,7 +181,7 @@ function fieldsOf<Input>(struct: Expression, resolver: Resolver<Input>): Expansi
 /** `*` in a query without groups. As in ksqlDB, the key comes first, and in a join each name begins with its source. */
 export function allColumns({ source, at }: Star, { scope }: Context, keys: readonly KeyPart[]): Expansion<Rows> {
   const selectedSource = source === null ? null : scope.sourceNamed(source)
-  if (selectedSource === -1) throw new SqlError(`the query has no source called ${source}`, at)
+  if (selectedSource === -1) throw new SqlError(`source ${source} is not in the FROM clause`, at)
   const sourceIndexes = selectedSource === null ? scope.sources.map((_, sourceIndex) => sourceIndex) : [selectedSource]
   const columns = sourceIndexes.flatMap((sourceIndex) => {
     const { alias, window, columns, key } = scope.sources[sourceIndex]!

@@ -301,17 +301,17 @@ export function hasGroups({ items, groupBy, having, window }: Select): boolean {
 function checkClauses(select: Select, kind: SourceKind, lifetime: PlanOptions['lifetime']): void {
   const { emit, window, partitionBy, orderBy } = select
   if (emit === 'final' && window === null) {
-    throw new SqlError('"emit final" needs a window, for example: window tumbling (1 minute)')
+    throw new SqlError('"emit final" requires a window, for example: window tumbling (1 minute)')
   }
   if (kind === 'table' && partitionBy.length > 0) {
     throw new SqlError(
-      '"partition by" is for streams. The key of a table is that of its source, or its "group by"',
+      'PARTITION BY applies only to streams. A table takes its key from its source or its GROUP BY clause',
       partitionBy[0]!.at,
     )
   }
   if (kind === 'stream' && orderBy.length > 0 && lifetime !== 'ends') {
-    const advice = 'Or leave out "emit changes" to sort the existing rows'
-    throw new SqlError(`a stream is unbounded, so "order by" needs "group by". ${advice}`, orderBy[0]!.expression.at)
+    const advice = 'Or omit "emit changes" to sort the existing rows'
+    throw new SqlError(`a stream is unbounded, so "order by" requires "group by". ${advice}`, orderBy[0]!.expression.at)
   }
 }
 

@@ -55,9 +55,7 @@ export class Scope {
       ({ alias }, at) => this.sources.findIndex((one) => one.alias === alias) < at,
     )
     if (duplicate !== undefined) {
-      throw new SqlError(
-        `two topics are called ${duplicate.alias}. Give each a name of its own: ${duplicate.name} as other`,
-      )
+      throw new SqlError(`duplicate source name ${duplicate.alias}. Add an alias: ${duplicate.name} as other`)
     }
   }
 

@@ -52,7 +52,9 @@ export function withSetting(
 ): Environment {
   const key = name.toLowerCase().replace(/^ksql\.streams\./, '')
   if (!Object.hasOwn(SETTINGS, key)) {
-    throw new SqlError(`the setting '${name}' is not supported. There are: ${Object.keys(SETTINGS).join(', ')}`)
+    throw new SqlError(
+      `the setting '${name}' is not supported. Supported settings: ${Object.keys(SETTINGS).join(', ')}`,
+    )
   }
   return { ...environment, ...SETTINGS[key]!(name, value) }
 }
@@ -81,7 +83,7 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
 
 function parseChoice(name: string, value: string | null, choices: readonly string[]): string | undefined {
   if (value === null || choices.includes(value.toLowerCase())) return value?.toLowerCase()
-  throw new SqlError(`'${name}' is ${choices.map((one) => `'${one}'`).join(' or ')}`)
+  throw new SqlError(`'${name}' must be ${choices.map((one) => `'${one}'`).join(' or ')}`)
 }
 
 function fixedSetting(name: string, value: string | null, choices: readonly string[]): object {

@@ -29,7 +29,7 @@ export async function insertValues(
     now: () => kafka.engine.world.clock.now(),
     isTyped: true,
     column: (column) => {
-      throw new SqlError(`"values" cannot have columns. If it is a string, write it in single quotes`, column.at)
+      throw new SqlError('VALUES cannot reference columns. Enclose strings in single quotes', column.at)
     },
   }
   const evaluate = (): JsonObject => {
@@ -37,7 +37,7 @@ export async function insertValues(
     if (targets.length === 0) targets.push(...writableColumns)
     if (targets.length !== values.length || new Set(targets).size < targets.length) {
       throw new SqlError(
-        `"values" needs one value for each of ${[...new Set(targets)].map((one) => one.name).join(', ')}`,
+        `VALUES requires one value for each of ${[...new Set(targets)].map((one) => one.name).join(', ')}`,
       )
     }
     return Object.fromEntries(
@@ -108,7 +108,9 @@ async function recordOf(
   write: Writer,
 ): Promise<SinkRecord> {
   const key = keyColumns(sink).map((column) => row[column.name] ?? null)
-  if (sink.kind === 'table' && key.includes(null)) throw new SqlError('a row of a table needs its primary key')
+  if (sink.kind === 'table' && key.includes(null)) {
+    throw new SqlError('an insert into a table must include its primary key')
+  }
   const timestamp = time !== null && { timestamp: rowTime(time, 'ROWTIME', null) }
   return { topic: sink.topic, ...(await write({ row, key })), ...timestamp }
 }

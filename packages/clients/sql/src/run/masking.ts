@@ -92,6 +92,6 @@ async function masksFor({ kafka, registry }: Environment): Promise<MaskLookup> {
 export async function checkUnmask(topics: readonly string[], { kafka }: Environment): Promise<void> {
   for (const topic of new Set(topics)) {
     const refusal = await unmaskRefusal(kafka, topic)
-    if (refusal !== null) throw new SqlError(`you may not see tagged fields: ${refusal}`)
+    if (refusal !== null) throw new SqlError(`not authorized to read tagged fields: ${refusal}`)
   }
 }

@@ -47,7 +47,7 @@ it('writes results to a topic, and continues later', async () => {
   )
   await valuesAfter('drop table sales delete topic', null)
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual(['ids', 'orders'])
-  await expect(valuesAfter('drop table orders delete topic', null)).rejects.toThrow('no query has made orders')
+  await expect(valuesAfter('drop table orders delete topic', null)).rejects.toThrow('orders was not created by a query')
 }, 60_000)
 
 it('writes records that fit to a stream', async () => {
@@ -64,7 +64,7 @@ it('preserves the precision of integers', async () => {
 
 it('stops at a record of an undeclared topic that does not fit, and names it', async () => {
   await expect(valuesAfter('create stream odd as select ucase(id) from ids', null)).rejects.toThrow(
-    /ids.*offset 0.*ucase needs a text/s,
+    /ids.*offset 0.*ucase requires a text/s,
   )
 }, 60_000)
 
@@ -77,10 +77,10 @@ it('tells statements apart that differ only in quotes', () => {
 it.each([
   [
     'create stream sales as select count(*) from orders',
-    'the result has one row for each key: write create table sales as ...',
+    'the result has one row for each key: use create table sales as ...',
   ],
-  ['create table large as select * from orders', 'each record makes a new row: write create stream large as ...'],
-  ['create stream large as select * from orders limit 1', '"limit" is not possible in a persistent query'],
+  ['create table large as select * from orders', 'each record produces a new row: use create stream large as ...'],
+  ['create stream large as select * from orders limit 1', 'LIMIT is not supported in a persistent query'],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(valuesAfter(query, null)).rejects.toThrow(message)
 })

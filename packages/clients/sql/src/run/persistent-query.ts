@@ -81,7 +81,7 @@ export class RunningQuery {
       await this.close()
       if (error instanceof StreamsError && error.code === 'PARTITION_COUNT_MISMATCH') {
         throw new SqlError(
-          `the partition count of a source has changed, so the state no longer fits it. To recompute the results, terminate ${this.query.id} and create the query again`,
+          `the partition count of a source has changed, so the state is no longer valid. To recompute the results, terminate ${this.query.id} and create the query again`,
         )
       }
       throw error instanceof ProcessingError && error.cause instanceof SqlError
@@ -117,7 +117,7 @@ export class RunningQuery {
    */
   async rows(key: readonly Value[]): Promise<Row[]> {
     const [{ stored }, id] = [this.#topology, keyOf(key)]
-    if (stored === null) throw new SqlError(`${this.query.id} has no store`)
+    if (stored === null) throw new SqlError(`${this.query.id} has no state store`)
     const { streams } = this
     const found: Result[] = this.#topology.hasWindows
       ? (await streams.queryWindows(RESULTS_STORE, id)).map(({ value, window }) => stored(value, window))

@@ -60,7 +60,7 @@ export async function pull(
   }
   if (await hasRules(sink, environment)) return null
   if (choices.reduce((count, values) => count * values!.length, 1) > MAX_KEYS) {
-    throw new SqlError(`a pull query has at most ${MAX_KEYS} keys`)
+    throw new SqlError(`a pull query can look up at most ${MAX_KEYS} keys`)
   }
   const keys = choices.reduce<Value[][]>(
     (all, values) => all.flatMap((key) => values!.map((value) => [...key, value])),

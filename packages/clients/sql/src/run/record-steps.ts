@@ -24,6 +24,8 @@ export class RecordSteps {
   readonly add = (steps: number): void => {
     this.#cpu?.charge(steps / STEPS_PER_MS)
     this.#steps += steps
-    if (this.#steps > MAX_STEPS_PER_RECORD) throw new TooManyRows('the rows of this record need too many steps')
+    if (this.#steps > MAX_STEPS_PER_RECORD) {
+      throw new TooManyRows('the rows produced by this record exceeded the work limit')
+    }
   }
 }

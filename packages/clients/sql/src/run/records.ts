@@ -183,9 +183,9 @@ export class RecordReader {
   }
 
   #refusalOf(topic: string, { isNeeded, problem }: Mask): string | null {
-    if (problem !== null) return `the tags of ${topic} are not known, because ${problem}`
+    if (problem !== null) return `cannot determine the tags of ${topic}, because ${problem}`
     if (!isNeeded || this.#options.refusesMasks !== true) return null
-    return `${topic} may have tagged fields, and the new topic would have them without their tags. To allow that, add --unmask`
+    return `${topic} may have tagged fields, and the new topic would contain them without their tags. To allow that, add --unmask`
   }
 
   /** The schema that a record names, if it is a version of the topic's subject. */
@@ -202,7 +202,7 @@ export class RecordReader {
   #lookupFailure(error: Error): SqlError {
     const message = `the record has a schema, but ${error.message}`
     if (readFailureCause(error) === 'record') return new BadRecord(message)
-    return new SqlError(`${message}. Name the registry with --registry URL`)
+    return new SqlError(`${message}. Specify the registry with --registry URL`)
   }
 
   /** If the topic's own contract cannot be executed, no record is readable, and skipping would hide the reason. */
@@ -250,11 +250,11 @@ export class RecordReader {
           source,
           payload,
           result.error,
-          mask === null ? result.error.message : `the rule "${result.error.rule}" has failed. ${UNMASK_HINT}`,
+          mask === null ? result.error.message : `the rule "${result.error.rule}" failed. ${UNMASK_HINT}`,
         )
       case 'malformed':
         throw new BadRecord(
-          `the record does not fit its schema${mask === null ? `: ${result.error.message}` : `. ${UNMASK_HINT}`}`,
+          `the record does not match its schema${mask === null ? `: ${result.error.message}` : `. ${UNMASK_HINT}`}`,
         )
     }
   }

@@ -44,7 +44,7 @@ export async function authorizeSchema(name: SchemaName, registry: RegistryClient
     const message = `the permission to read it cannot be checked: ${(error as Error).message}`
     throw new SchemaError('REGISTRY_FAILED', message, 503, true)
   }
-  throw new SchemaError('REGISTRY_FAILED', "the query's author may not read that schema", 403)
+  throw new SchemaError('REGISTRY_FAILED', "the query's author is not authorized to read that schema", 403)
 }
 
 async function subjectsOf(name: SchemaName, registry: RegistryClient): Promise<string[]> {

@@ -212,29 +212,35 @@ it('gets the same catalog and topologies from stored commands, without the regis
 })
 
 it.each([
-  ["create stream x (n int) with (kafka_topic = 'missing', value_format = 'json')", 'add for example partitions = 1'],
-  ["create stream x (n int) with (kafka_topic = 'base', value_format = 'json', partitions = 5)", 'its PARTITIONS is 2'],
+  [
+    "create stream x (n int) with (kafka_topic = 'missing', value_format = 'json')",
+    'set PARTITIONS in the WITH clause',
+  ],
+  ["create stream x (n int) with (kafka_topic = 'base', value_format = 'json', partitions = 5)", 'with PARTITIONS = 2'],
   [
     "create stream x (n int) with (kafka_topic = 'base', value_format = 'json', retention_ms = 5)",
-    'its RETENTION_MS is',
+    'with RETENTION_MS =',
   ],
-  [declare('stream x (n int)', 'x', "value_format = 'json', value_schema_id = 1"), 'VALUE_SCHEMA_ID is for AVRO'],
-  [declare('stream x (n int)', 'x', "value_format = 'xml'"), 'needs VALUE_FORMAT with one of'],
+  [
+    declare('stream x (n int)', 'x', "value_format = 'json', value_schema_id = 1"),
+    'VALUE_SCHEMA_ID applies only to AVRO',
+  ],
+  [declare('stream x (n int)', 'x', "value_format = 'xml'"), 'set VALUE_FORMAT to one of'],
   [declare('stream x', 'x', "value_format = 'avro'"), 'the registry has no AVRO schema for x-value'],
-  [declare('table x (n int)', 'x'), 'a table needs a key'],
+  [declare('table x (n int)', 'x'), 'a table requires a primary key'],
   [declare('stream x (a int key, b int key, n int)', 'x'), 'KAFKA cannot store A and B'],
   [declare('stream x (rowtime int)', 'x'), 'ROWTIME is a reserved system column'],
   [declare('stream x (n int)', 'x', "value_format = 'json', timestamp = 'n'"), 'must be a BIGINT, a TIMESTAMP'],
-  [declare('stream base (n int)', 'base'), 'there is a stream BASE already'],
-  ['create stream x as select n from base', 'the key of the result is ID, so the query must select that'],
+  [declare('stream base (n int)', 'base'), 'stream BASE already exists'],
+  ['create stream x as select n from base', "the SELECT list must include the result's key, ID"],
   ["create stream x with (kafka_topic = 'base') as select * from base", 'because it reads that topic'],
   ['insert into base select id, n * 1.5 as n from base', 'but BASE has ID INTEGER KEY, N INTEGER'],
   ["insert into base values (1, 'many')", 'which is not a valid INTEGER'],
   ['drop table base', 'BASE is a stream'],
-  ['terminate nobody', 'there is no query NOBODY'],
+  ['terminate nobody', 'query NOBODY does not exist'],
   ["set 'linger.ms' = '1'", 'is not supported'],
   ['show streams;\nprint base', 'from orders emit changes (line 2, character 1)'],
-  ['LIST STREAMS EXTENDED', '"show streams extended" is not supported. `describe NAME`'],
+  ['LIST STREAMS EXTENDED', '"show streams extended" is not supported. Use `describe NAME`'],
 ])('explains what is wrong in: %s', async (statement, message) => {
   await using script = open()
   await script.run(declare('stream base (id int key, n int)', 'base'))

@@ -65,7 +65,7 @@ export class Session {
       case 'pause':
       case 'resume':
         throw new SqlError(
-          `"${statement.type}" needs a SQL server. Without one, stop the command and run it again later`,
+          `"${statement.type}" requires a SQL server. Without one, stop the command and run it again later`,
         )
       case 'create':
       case 'insert select':
@@ -137,6 +137,8 @@ export class Session {
       if (ids.length > 0) return null
     }
     if (ifExists) return null
-    throw new SqlError(`no query has made ${name.text}. To delete a topic, run \`ottla topic delete ${name.text}\``)
+    throw new SqlError(
+      `${name.text} was not created by a query. To delete a topic, run \`ottla topic delete ${name.text}\``,
+    )
   }
 }

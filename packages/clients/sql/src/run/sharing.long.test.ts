@@ -36,7 +36,7 @@ it('limits the total steps for all join matches of a record', async () => {
     onMemory: () => {},
   })
   const view = { add: async () => {}, caughtUp: async () => {} }
-  await expect(query.run(view, new AbortController().signal)).rejects.toThrow('need too many steps')
+  await expect(query.run(view, new AbortController().signal)).rejects.toThrow('exceeded the work limit')
 })
 
 it('lets other work run between the slow records of a persistent query', async () => {

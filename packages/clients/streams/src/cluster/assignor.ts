@@ -45,7 +45,7 @@ export function taskAssignor(options: AssignorOptions): PartitionAssignor {
         throw new StreamsError(
           errorCode === 1 ? 'MISSING_SOURCE_TOPIC' : 'ASSIGNMENT_FAILED',
           ASSIGNMENT_ERRORS.get(errorCode) ??
-            `the leader of the group cannot assign the tasks (error ${errorCode}): look at its log`,
+            `the group leader failed to assign tasks (error ${errorCode}): check its log`,
         )
       }
       options.onStandbyTasks(standbyTasks)

@@ -27,7 +27,7 @@ export async function removeDeadMembers(kafka: Kafka, groupId: string, processId
       }
     }
   } catch (error) {
-    engine.world.logger.log('info', 'the members of the previous process were not removed', {
+    engine.world.logger.log('info', "failed to remove the previous process's group members", {
       groupId,
       reason: String(error),
     })

@@ -73,7 +73,7 @@ export class GlobalStores {
     }))
     const options = { ...isolation, signal: this.#stop.signal, includesNewPartitions: true, requiresSameLog: true }
     this.#following = readRanges(kafka, followRanges, apply, options).catch((error: Error) => {
-      this.#error = new StreamsError('RESTORE_FAILED', `the global tables cannot follow their topics: ${error.message}`)
+      this.#error = new StreamsError('RESTORE_FAILED', `failed to update the global tables: ${error.message}`)
     })
   }
 }

@@ -24,7 +24,7 @@ test('an application waits for members with another assignor, and says so once',
   builder.stream(input).forEach((_key, value) => values.push(value))
   await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'sums' })
   const running = streams.run()
-  const waits = () => messages.filter((message) => message.includes('old members'))
+  const waits = () => messages.filter((message) => message.includes('incompatible members'))
   await vi.waitFor(() => expect(waits()).toHaveLength(1), { timeout: 10_000 })
   await kafka.producer().send(input, { key: 'a', value: 7 })
   await old.close()

@@ -30,15 +30,15 @@ export class IncompatibleMembers {
     const now = this.#clock.monotonic()
     if (now - this.#lastRejectedAt > TIMEOUT_MS) {
       this.#firstRejectedAt = now
-      this.#logger.log('warn', 'the application waits for the old members of its group', {
+      this.#logger.log('warn', 'waiting for incompatible members to leave the group', {
         applicationId,
-        reason: 'they have another topology or another group protocol, so they must leave first',
+        reason: 'they use a different topology or group protocol',
         limitMs: TIMEOUT_MS,
       })
     } else if (now - this.#firstRejectedAt > TIMEOUT_MS) {
       throw new StreamsError(
         'INCOMPATIBLE_GROUP',
-        `the group "${applicationId}" has members of another kind: plain consumers, or an application with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
+        `the group "${applicationId}" has incompatible members: plain consumers, or an application with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
         { cause },
       )
     }

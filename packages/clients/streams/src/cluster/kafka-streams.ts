@@ -57,7 +57,10 @@ export class KafkaStreams {
   /** Throws StreamsError if an option is unknown or has a wrong value. */
   constructor(topology: Topology, options: KafkaStreamsOptions) {
     if ('build' in topology) {
-      throw new StreamsError('INVALID_CONFIG', 'this is a StreamsBuilder. Pass its topology: `builder.build()`')
+      throw new StreamsError(
+        'INVALID_CONFIG',
+        'expected a topology, but received a StreamsBuilder. Pass `builder.build()`',
+      )
     }
     checkOptions(options)
     if (options.watermarks !== undefined) checkWatermarks(topology, options.watermarks)
@@ -135,7 +138,7 @@ export class KafkaStreams {
       const names = [...this.#topology.stores.keys()].join(', ')
       throw new StreamsError(
         'UNKNOWN_STORE',
-        `there is no store "${name}": the application has ${names === '' ? 'none' : names}`,
+        `store "${name}" does not exist: the application has ${names === '' ? 'none' : names}`,
       )
     }
     this.#refuseWindows(name)
@@ -167,7 +170,7 @@ export class KafkaStreams {
   async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
     const bytes = await this.#queries.encodeKey(store, key)
     if (!this.#queries.hasWindows(store)) {
-      throw new StreamsError('INVALID_USAGE', `the store "${store}" has no windows: use \`query\``)
+      throw new StreamsError('INVALID_USAGE', `the store "${store}" is not windowed: use \`query\``)
     }
     const found = await this.#queries.find(store, bytes, Number.POSITIVE_INFINITY, range)
     return found.map(({ window, value }) => ({ window: window!, value: value as V }))
@@ -180,7 +183,7 @@ export class KafkaStreams {
 
   #refuseWindows(store: string): void {
     if (this.#queries.hasWindows(store)) {
-      throw new StreamsError('INVALID_USAGE', `the store "${store}" has windows: use \`queryWindows\``)
+      throw new StreamsError('INVALID_USAGE', `the store "${store}" is windowed: use \`queryWindows\``)
     }
   }
 
@@ -322,7 +325,7 @@ export class KafkaStreams {
 /** The published package does not install the database, because most applications do not need it. */
 function throwLmdbLoadError(cause: NodeJS.ErrnoException): never {
   if (cause.code?.endsWith('MODULE_NOT_FOUND') !== true) {
-    throw new Error(`\`stateDir\` needs the native add-on lmdb, which does not load here: ${cause.message}`, { cause })
+    throw new Error(`\`stateDir\` requires the native add-on lmdb, which failed to load: ${cause.message}`, { cause })
   }
-  throw new Error('`stateDir` needs a package that is not installed. Run: npm install lmdb@3', { cause })
+  throw new Error('`stateDir` requires a package that is not installed. Run: npm install lmdb@3', { cause })
 }

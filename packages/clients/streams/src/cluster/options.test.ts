@@ -8,8 +8,8 @@ test.each([
   [{ 'commit.interval.ms': 1 }, 'Did you mean commitIntervalMs?'],
   [{ processingExceptionHandler: 'skip' }, "must be one of 'fail', 'continue'"],
   [{ threads: 2 }, /no option `threads`.*numStreamThreads/],
-  [{ applicationId: undefined }, 'set `applicationId`'],
-  [{ kafka: undefined }, 'set `kafka`'],
+  [{ applicationId: undefined }, '`applicationId` is required'],
+  [{ kafka: undefined }, '`kafka` is required'],
 ])('refuses the options %o', async (wrong: object, message) => {
   await using kafka = new Kafka({ brokers: ['localhost:9092'] })
   const topology = new StreamsBuilder().build()

@@ -140,27 +140,27 @@ export function checkOptions(options: KafkaStreamsOptions): void {
   checkCacheBytes(options.statestoreCacheMaxBytes ?? 0)
   const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>
   if (kafka?.engine === undefined) {
-    throw new StreamsError('INVALID_CONFIG', 'set `kafka` to a `new Kafka({ brokers })` of ottla/client')
+    throw new StreamsError('INVALID_CONFIG', '`kafka` is required: pass `new Kafka({ brokers })` from ottla/client')
   }
   if (applicationId === undefined) {
-    throw new StreamsError('INVALID_CONFIG', 'set `applicationId` to a name for the application')
+    throw new StreamsError('INVALID_CONFIG', '`applicationId` is required: set it to a name for the application')
   }
   if (!/^[\w.-]+$/.test(applicationId)) {
     throw new StreamsError(
       'INVALID_CONFIG',
-      `"${applicationId}" cannot be an applicationId: use letters, digits, and the characters . _ -`,
+      `invalid applicationId "${applicationId}": use letters, digits, and the characters . _ -`,
     )
   }
   if (!Number.isInteger(numStreamThreads) || numStreamThreads < 1) {
     throw new StreamsError(
       'INVALID_CONFIG',
-      `\`numStreamThreads\` is ${numStreamThreads}: it must be an integer, and at least 1`,
+      `\`numStreamThreads\` must be a positive integer, but is ${numStreamThreads}`,
     )
   }
   if (numStreamThreads > 1 && threadModule === undefined) {
     throw new StreamsError(
       'INVALID_CONFIG',
-      'functions cannot move to other threads: set `threadModule` to a file whose default export is a function that returns this KafkaStreams',
+      'multiple threads require `threadModule`: set it to a file whose default export is a function that returns this KafkaStreams',
     )
   }
 }

@@ -28,6 +28,6 @@ export class RepartitionPurge {
       .admin()
       .topics.deleteRecords(before)
       // The next purge deletes these records too.
-      .catch((error: unknown) => logger.log('info', 'processed records are not deleted yet', { reason: String(error) }))
+      .catch((error: unknown) => logger.log('info', 'failed to purge a repartition topic', { reason: String(error) }))
   }
 }

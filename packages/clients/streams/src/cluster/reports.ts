@@ -116,7 +116,7 @@ export class Reports {
     this.#producer.send(reportTopic(applicationId), { key: threadId, value }).catch((error: unknown) => {
       if (this.#hasFailed) return
       this.#hasFailed = true
-      const message = 'the console cannot show this application, because its report is not stored'
+      const message = "failed to store the application's status report, so the console cannot show it"
       kafka.engine.world.logger.log('warn', message, { applicationId, reason: String(error) })
     })
   }

@@ -121,7 +121,7 @@ function changelogApplier(
     } catch (cause) {
       throw new StreamsError(
         'RESTORE_FAILED',
-        `the records of "${topic}" do not fit their store. Probably an earlier version of the application had another kind of store with this name. Give the store a new name, or use another \`applicationId\``,
+        `the records of changelog "${topic}" do not match their store. An earlier version of the application probably used another kind of store with this name. Give the store a new name, or use another \`applicationId\``,
         { cause },
       )
     }

@@ -35,7 +35,7 @@ class StandbyTask {
       this.hasFailed = !this.#stop.signal.aborted && options.signal?.aborted !== true
       if (!this.hasFailed) return
       const reason = String(error)
-      options.kafka.engine.world.logger.log('warn', 'a standby replica begins again, because it cannot be read', {
+      options.kafka.engine.world.logger.log('warn', 'failed to read a standby replica; restoring it again', {
         reason,
       })
     })

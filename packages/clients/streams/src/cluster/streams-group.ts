@@ -60,8 +60,5 @@ export function endpointOf(applicationServer: string | undefined): { host: strin
   if (applicationServer === undefined) return null
   const [, host, port] = /^(.+):(\d{1,5})$/.exec(applicationServer) ?? []
   if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) }
-  throw new StreamsError(
-    'INVALID_CONFIG',
-    `"${applicationServer}" cannot be an \`applicationServer\`: write it as host:port`,
-  )
+  throw new StreamsError('INVALID_CONFIG', `invalid \`applicationServer\` "${applicationServer}": expected host:port`)
 }

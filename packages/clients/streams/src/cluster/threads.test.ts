@@ -40,7 +40,7 @@ test('two threads share the tasks, queries and metrics cover both, and an error 
   expect(() => streams.store('threads')).toThrow('use `query`')
 
   await send(other!, '"fatal"')
-  expect(String(await ended)).toMatch(/thread 2 .* has failed: .*a fatal word/)
+  expect(String(await ended)).toMatch(/thread 2 .* failed: .*a fatal word/)
   expect(await members()).toEqual([])
 }, 120_000)
 
@@ -50,8 +50,8 @@ test('says what is wrong with the options for threads', async () => {
   const builder = new StreamsBuilder()
   builder.stream('words').forEach(() => {})
   const make = (options: object) => new KafkaStreams(builder.build(), { kafka, applicationId: 'app', ...options })
-  expect(() => make({ numStreamThreads: 0 })).toThrow('at least 1')
-  expect(() => make({ numStreamThreads: 2 })).toThrow('set `threadModule`')
+  expect(() => make({ numStreamThreads: 0 })).toThrow('must be a positive integer')
+  expect(() => make({ numStreamThreads: 2 })).toThrow('require `threadModule`')
   await using streams = make({ numStreamThreads: 2, threadModule: new URL('../errors.ts', import.meta.url) })
   await expect(streams.run()).rejects.toThrow('its default export must be a function')
 }, 60_000)

@@ -71,8 +71,8 @@ export class StreamWorker {
       this.#worker.on('exit', () => {
         this.#isListening = false
         for (const id of this.#pendingQueries.keys()) this.#handleReply({ id, response: undefined })
-        const reason = cause instanceof Error ? cause.message : 'it has ended by itself'
-        const message = `thread ${identity.number} with the \`threadModule\` ${url} has failed: ${reason}`
+        const reason = cause instanceof Error ? cause.message : 'it exited unexpectedly'
+        const message = `thread ${identity.number} with the \`threadModule\` ${url} failed: ${reason}`
         resolve(cause === null && this.#isClosed ? null : new StreamsError('THREAD_FAILED', message, { cause }))
       })
     })

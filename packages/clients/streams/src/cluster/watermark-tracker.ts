@@ -58,7 +58,7 @@ export class WatermarkTracker {
         if (!(error instanceof KafkaError)) throw error
         // Producers were probably cut off too, so the outage must not count as idle time.
         this.#quiet.clear()
-        if (!signal.aborted) logger.log('info', 'the watermarks cannot advance', { reason: error.message })
+        if (!signal.aborted) logger.log('info', 'failed to advance the watermarks', { reason: error.message })
       }
       await sleep(clock, POLL_INTERVAL_MS, signal)
     }

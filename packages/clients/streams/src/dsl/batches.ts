@@ -35,7 +35,7 @@ export function batchStep(mapper: BatchMapper, options: Partial<Limits>): Proces
   for (const [name, value] of Object.entries(limits)) {
     const max = name === 'timeoutMs' ? 2 ** 31 - 1 : MAX_PENDING_CALLS
     if (!Number.isInteger(value) || value < 1 || value > max) {
-      throw new StreamsError('INVALID_TOPOLOGY', `${name} must be a whole number from 1 to ${max}, and not ${value}`)
+      throw new StreamsError('INVALID_TOPOLOGY', `${name} must be a whole number from 1 to ${max}, not ${value}`)
     }
   }
   const batcher = new Batcher(mapper, limits)

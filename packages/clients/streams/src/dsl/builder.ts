@@ -49,7 +49,7 @@ export class StreamsBuilder {
     const pattern = topics instanceof RegExp ? topics : undefined
     const sources = (pattern === undefined ? [topics].flat() : []) as readonly Source<K, V>[]
     if (sources.length === 0 && pattern === undefined) {
-      throw new StreamsError('INVALID_TOPOLOGY', '`stream` needs at least one topic')
+      throw new StreamsError('INVALID_TOPOLOGY', '`stream` requires at least one topic')
     }
     const serdes = this.#serdesOf(sources[0] ?? '', options)
     const names = sources.map(nameOf)

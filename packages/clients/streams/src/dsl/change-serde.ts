@@ -34,7 +34,10 @@ export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
       if (kind === OLD_VALUE_ONLY) return changeOf(null, read(0, end))
       if (kind === NEW_VALUE_ONLY) return changeOf(read(0, end), null)
       if (kind !== BOTH_VALUES) {
-        throw new StreamsError('SERIALIZATION_FAILED', `"${context.topic}" has a change of the unknown kind ${kind}`)
+        throw new StreamsError(
+          'SERIALIZATION_FAILED',
+          `"${context.topic}" contains a change record of unknown type ${kind}`,
+        )
       }
       const at = { position: 0 }
       const size = readVarint(bytes, at, end)

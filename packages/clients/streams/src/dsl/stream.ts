@@ -196,10 +196,7 @@ export class KStream<K, V> {
   repartition(options: RepartitionOptions<K, V> = {}): KStream<K, V> {
     const { name = this.#graph.name('KSTREAM-REPARTITION-'), numberOfPartitions: count = 1 } = options
     if (!Number.isInteger(count) || count < 1) {
-      throw new StreamsError(
-        'INVALID_TOPOLOGY',
-        `\`numberOfPartitions\` is ${count}: it must be an integer, and at least 1`,
-      )
+      throw new StreamsError('INVALID_TOPOLOGY', `\`numberOfPartitions\` must be a positive integer, but is ${count}`)
     }
     const serdes = this.#resolveSerdes(options)
     return new KStream(
@@ -393,7 +390,7 @@ export class KStream<K, V> {
     if (gracePeriodMs !== undefined && !(table.isVersioned && gracePeriodMs >= 0)) {
       throw new StreamsError(
         'INVALID_TOPOLOGY',
-        '`gracePeriodMs` must not be negative, and needs a table with `historyRetentionMs`',
+        '`gracePeriodMs` must not be negative, and requires a table with `historyRetentionMs`',
       )
     }
     const parent = this.#repartitionForJoin(options.name)

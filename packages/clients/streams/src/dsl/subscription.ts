@@ -87,7 +87,10 @@ function firstByte(version: number, hash: Buffer | null): number {
 function readHeader(bytes: Buffer, hashAt: number, topic: string): { version: number; hash: Buffer | null } {
   const version = bytes[0]! & ~NO_HASH_FLAG
   if (version > VERSION) {
-    throw new StreamsError('SERIALIZATION_FAILED', `"${topic}" has a message of the unknown version ${version}`)
+    throw new StreamsError(
+      'SERIALIZATION_FAILED',
+      `"${topic}" contains a subscription message with unsupported version ${version}`,
+    )
   }
   const hasHash = (bytes[0]! & NO_HASH_FLAG) === 0
   return { version, hash: hasHash ? bytes.subarray(hashAt, hashAt + HASH_SIZE) : null }

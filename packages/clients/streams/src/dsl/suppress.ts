@@ -41,7 +41,7 @@ export function suppress<K, V>(
         const { size, bytes } = buffer
         throw new StreamsError(
           'BUFFER_FULL',
-          `${size} results of ${bytes} bytes wait in \`suppress\`, which is over its limit: raise \`maxRecords\` or \`maxBytes\``,
+          `the \`suppress\` buffer is full (${size} results, ${bytes} bytes): raise \`maxRecords\` or \`maxBytes\``,
         )
       }
       for (const result of buffer.takeWhile(isFull)) context.forward(result)

@@ -299,7 +299,7 @@ export class KTable<K, V> {
 function timingOf(node: GraphNode): WindowTiming {
   if (node.timing !== undefined) return node.timing
   if (node.parents.length === 0) {
-    throw new StreamsError('INVALID_TOPOLOGY', '`untilWindowCloses` needs a table with windows: use `windowedBy`')
+    throw new StreamsError('INVALID_TOPOLOGY', '`untilWindowCloses` requires a windowed table: use `windowedBy`')
   }
   return node.parents.map(timingOf).reduce((one, other) => (other.graceMs > one.graceMs ? other : one))
 }

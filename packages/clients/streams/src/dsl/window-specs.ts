@@ -38,7 +38,7 @@ function retentionOf(store: string, requestedMs: number | undefined, minimumMs: 
   if (Number.isSafeInteger(requestedMs) && requestedMs >= minimumMs) return requestedMs
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `\`retentionMs\` of "${store}" is ${requestedMs}: its windows need an integer of at least ${minimumMs}`,
+    `\`retentionMs\` of "${store}" must be an integer of at least ${minimumMs} to cover its windows, but is ${requestedMs}`,
   )
 }
 

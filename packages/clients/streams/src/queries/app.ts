@@ -17,8 +17,8 @@ interface QueryRequest {
 export function queryApp(queries: Queries): App {
   const app = createApi({
     onError: (error) => json(statusOf(error), { message: error.message }),
-    notFound: 'there is nothing here: try /stores',
-    notAllowed: 'the state can only be read: use GET',
+    notFound: 'not found. List stores at /stores',
+    notAllowed: 'state stores are read-only: use GET',
   })
   const get = (path: string, run: (call: QueryRequest) => unknown): void => {
     app.get(path, async (c) => json(200, await run(parseRequest(queries, c))))
@@ -29,7 +29,7 @@ export function queryApp(queries: Queries): App {
     const { store, key } = call.path
     const found = await find(call, await keyBytes(queries, store!, key!))
     if (queries.hasWindows(store!)) return found
-    if (found.length === 0) throw new HttpError(404, `the store "${store}" does not have the key "${key}"`)
+    if (found.length === 0) throw new HttpError(404, `key "${key}" not found in store "${store}"`)
     return found[0]
   })
   // Internal endpoint for the application's other processes.
@@ -53,7 +53,7 @@ async function keyBytes(queries: Queries, store: string, key: string): Promise<B
       if (!(error instanceof SyntaxError)) reason = (error as Error).message
     }
   }
-  throw new HttpError(400, `the key does not fit the store "${store}": ${reason}. Write it as JSON`)
+  throw new HttpError(400, `invalid key for store "${store}": ${reason}. Encode it as JSON`)
 }
 
 async function queryPartition({ queries, path, query, limit, range }: QueryRequest): Promise<QueryResponse> {
@@ -74,7 +74,7 @@ function parseRequest(queries: Queries, { req }: Context): QueryRequest {
   const query = new URL(req.url).searchParams
   const { store } = path
   if (store !== undefined && !queries.stores.includes(store)) {
-    throw new HttpError(404, `there is no store "${store}" for queries: try /stores`)
+    throw new HttpError(404, `queryable store "${store}" does not exist. List stores at /stores`)
   }
   const limit = Number(query.get('limit') ?? DEFAULT_LIMIT)
   if (!(limit >= 0)) throw new HttpError(400, '`limit` must be a number')

@@ -80,7 +80,7 @@ test('each process serves queries about all keys', async () => {
   await expect(one.streams.query('sums', 'EU')).rejects.toThrow(
     expect.objectContaining({
       code: 'UNKNOWN_STORE',
-      message: 'there is no store "sums" for queries: there are counts, windows, sessions',
+      message: 'queryable store "sums" does not exist. Available stores: counts, windows, sessions',
     }),
   )
 

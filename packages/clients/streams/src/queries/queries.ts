@@ -55,7 +55,7 @@ export class Queries {
     if (serdes !== undefined) return serdes
     throw new StreamsError(
       'UNKNOWN_STORE',
-      `there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`,
+      `queryable store "${store}" does not exist. Available stores: ${this.stores.join(', ') || 'none'}`,
     )
   }
 
@@ -161,7 +161,7 @@ export class Queries {
     if (!server) {
       throw new StreamsError(
         'INVALID_CONFIG',
-        `another process has partition ${partition} of the store "${store}": set \`applicationServer\` in all processes, so that they can ask each other`,
+        `partition ${partition} of the store "${store}" is hosted by another process: set \`applicationServer\` in all processes, so that they can forward queries`,
       )
     }
     const { key, limit, fromMs, toMs } = storeQuery

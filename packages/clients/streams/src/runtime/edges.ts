@@ -34,7 +34,7 @@ export function reader(
     if (Number.isSafeInteger(time)) return { ...record, timestamp: time }
     throw new StreamsError(
       'INVALID_USAGE',
-      `\`timestampExtractor\` has returned ${time}: it must return an integer of ms since 1970`,
+      `\`timestampExtractor\` returned ${time}: it must return an integer of ms since 1970`,
     )
   }
   return (input, origin) => {
@@ -65,7 +65,7 @@ export function sourceStep(
   const read = reader(node, topicContext)
   const use = (record: StreamRecord): void => {
     if (record.timestamp < 0 && node.timestampExtractor !== undefined) {
-      context.drop(record, 'its time is negative')
+      context.drop(record, 'its timestamp is negative')
     } else {
       advance(record.timestamp)
       context.forward(record)
@@ -166,6 +166,6 @@ function validatePartition(partition: number, count: number, topic: string): num
   if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition
   throw new StreamsError(
     'INVALID_USAGE',
-    `the partitioner has returned ${partition}, but "${topic}" has the partitions 0 to ${count - 1}`,
+    `the partitioner returned ${partition}, but "${topic}" has partitions 0 to ${count - 1}`,
   )
 }

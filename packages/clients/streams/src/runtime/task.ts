@@ -478,7 +478,7 @@ export class Task {
     const { logger, metrics } = this.#options
     metrics.droppedRecords++
     this.#countsOf(node).dropped++
-    logger.log('warn', 'a record was skipped', { reason, step: node.name, topic, partition, offset })
+    logger.log('warn', 'skipped a record', { reason, step: node.name, topic, partition, offset })
   }
 
   #dropLate(node: TopologyNode, record: StreamRecord, reason: string): void {

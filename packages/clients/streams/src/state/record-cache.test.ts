@@ -50,7 +50,9 @@ test('caching can be disabled per store or globally', async () => {
     await send('aa')
     expect(found).toEqual(['a=1', 'a=2'])
   }
-  expect(() => drive(count, { statestoreCacheMaxBytes: -1 })).toThrow('`statestoreCacheMaxBytes` is -1')
+  expect(() => drive(count, { statestoreCacheMaxBytes: -1 })).toThrow(
+    '`statestoreCacheMaxBytes` must be a non-negative integer',
+  )
 })
 
 test('a join of two tables counts a row once, and deletes it, if both sides change between two commits', async () => {

@@ -21,7 +21,7 @@ export function checkCacheBytes(bytes: number): void {
   if (Number.isSafeInteger(bytes) && bytes >= 0) return
   throw new StreamsError(
     'INVALID_CONFIG',
-    `\`statestoreCacheMaxBytes\` is ${bytes}: it must be an integer, and 0 turns the cache off`,
+    `\`statestoreCacheMaxBytes\` must be a non-negative integer, but is ${bytes}. Use 0 to disable the cache`,
   )
 }
 

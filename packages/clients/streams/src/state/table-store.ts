@@ -23,7 +23,7 @@ export function tableStore<K, V>(
   const plain = keyValueStore(name, serdes)
   if (historyMs === undefined) return withCache(plain, options)
   if (!(historyMs >= 0)) {
-    throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
+    throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` must not be negative, but is ${historyMs}`)
   }
   const versions = { historyMs, revokesTombstones, winsTie }
   return {

@@ -150,7 +150,7 @@ export class Topology {
     for (const node of this.nodes.values()) {
       const topic = node.type === 'source' && options.topics.find((name) => node.topics.includes(name))
       if (typeof topic === 'string') {
-        throw new StreamsError('INVALID_TOPOLOGY', `two sources read the topic "${topic}": use one for both`)
+        throw new StreamsError('INVALID_TOPOLOGY', `two sources read the topic "${topic}": use a single source`)
       }
     }
     return this.#add({ ...options, type: 'source', parents: [] })
@@ -208,10 +208,7 @@ export class Topology {
   addStateStore(store: StoreBuilder, ...processors: readonly string[]): this {
     const known = this.stores.get(store.name)
     if (known !== undefined && known !== store) {
-      throw new StreamsError(
-        'INVALID_TOPOLOGY',
-        `there are two stores with the name "${store.name}": choose another name for one of them`,
-      )
+      throw new StreamsError('INVALID_TOPOLOGY', `duplicate store name "${store.name}": rename one of the stores`)
     }
     this.stores.set(store.name, store)
     for (const name of processors) this.connectStores(name, [store.name])
@@ -233,7 +230,10 @@ export class Topology {
     for (const store of stores) {
       const node = this.nodes.get(processor)
       if (node?.type !== 'processor') {
-        throw new StreamsError('INVALID_TOPOLOGY', `there is no processor "${processor}" to use the store "${store}"`)
+        throw new StreamsError(
+          'INVALID_TOPOLOGY',
+          `cannot connect store "${store}" to processor "${processor}", which does not exist`,
+        )
       }
       // Each processor can read a global store, and only its own processor is connected to it.
       if (!this.#isGlobalFor(store, node)) node.stores.add(store)
@@ -265,14 +265,11 @@ export class Topology {
 
   #add(node: TopologyNode): this {
     if (this.nodes.has(node.name)) {
-      throw new StreamsError(
-        'INVALID_TOPOLOGY',
-        `two steps have the name "${node.name}": choose another name for one of them`,
-      )
+      throw new StreamsError('INVALID_TOPOLOGY', `duplicate step name "${node.name}": rename one of the steps`)
     }
     for (const parent of node.parents) {
       if (!this.nodes.has(parent)) {
-        throw new StreamsError('INVALID_TOPOLOGY', `"${node.name}" follows "${parent}", which does not exist`)
+        throw new StreamsError('INVALID_TOPOLOGY', `the parent "${parent}" of "${node.name}" does not exist`)
       }
     }
     this.nodes.set(node.name, node)

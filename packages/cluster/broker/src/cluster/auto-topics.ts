@@ -141,7 +141,7 @@ export class AutoTopics {
       }
       await this.#options.metadata.caughtUp()
     } catch (error) {
-      logger.log('error', 'topics that clients requested could not be created', { topics: names, error })
+      logger.log('error', 'failed to auto-create topics', { topics: names, error })
     } finally {
       for (const name of names) this.#inFlight.delete(name)
     }
@@ -172,7 +172,7 @@ export class AutoTopics {
         ? `start more brokers, or lower ${REPLICATION_FACTOR_CONFIGS.get(name) ?? 'default.replication.factor'}`
         : undefined
     const fields = { topic: name, errorCode, errorMessage, ...(remedy === undefined ? {} : { remedy }) }
-    this.#options.logger.log('warn', 'a topic that a client requested could not be created', fields)
+    this.#options.logger.log('warn', 'failed to auto-create a topic', fields)
   }
 
   #toCreatableTopic(name: string): NewTopic {

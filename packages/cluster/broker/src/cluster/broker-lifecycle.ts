@@ -170,7 +170,7 @@ export class BrokerLifecycle {
       if (now >= nextLogMs) {
         nextLogMs = now + PROGRESS_LOG_INTERVAL_MS
         const message =
-          'the shutdown waits for other replicas to catch up, to keep min.insync.replicas and the controller quorum. See `ottla cluster health`'
+          'delaying the shutdown until other replicas catch up, to preserve min.insync.replicas and the controller quorum. See `ottla cluster health`'
         logger.log('info', message, { remainingMs: Math.round(deadline - now) })
       }
       await sleep(clock, QUORUM_CHECK_INTERVAL_MS)
@@ -197,7 +197,7 @@ export class BrokerLifecycle {
       // When the whole cluster shuts down, the last brokers have no active controller.
       if (await isQuorumLost()) return
     }
-    broker.logger.log('warn', 'the controller did not finish the controlled shutdown in time; the broker stops anyway')
+    broker.logger.log('warn', 'the controller did not finish the controlled shutdown in time; stopping anyway')
   }
 
   /** Stops the heartbeats. Idempotent. */
@@ -255,7 +255,7 @@ export class BrokerLifecycle {
   #describeError(errorCode: number): string {
     const { broker } = this.#options
     const hint = REGISTRATION_ERROR_HINTS.get(errorCode)
-    return `the controller refuses broker ${broker.id}: ${errorInfo(errorCode).name}${hint === undefined ? '' : `, ${hint}`}`
+    return `the controller rejected broker ${broker.id}: ${errorInfo(errorCode).name}${hint === undefined ? '' : `, ${hint}`}`
   }
 
   #registration(): ReturnType<typeof createBrokerRegistrationRequest> {
@@ -307,7 +307,9 @@ export class BrokerLifecycle {
         }),
       )
       if (response.errorCode !== ErrorCode.NONE) {
-        broker.logger.log('warn', 'a heartbeat was refused', { error: errorInfo(response.errorCode).name })
+        broker.logger.log('warn', 'the controller rejected a broker heartbeat', {
+          error: errorInfo(response.errorCode).name,
+        })
         // The controller does not know this broker, so there is nothing to shut down.
         return (
           response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED ||
@@ -321,7 +323,7 @@ export class BrokerLifecycle {
       this.#lastContactMs = broker.clock.monotonic()
       return response.shouldShutDown
     } catch (error) {
-      broker.logger.log('error', 'a heartbeat failed', { error })
+      broker.logger.log('error', 'failed to send a heartbeat to the controller', { error })
       return false
     }
   }

@@ -46,7 +46,9 @@ export class BrokerPeers {
   #channel(brokerId: number, apiKey: number): Channel {
     const { config, metadata } = this.#options
     const address = metadata.newest.cluster.broker(brokerId)?.listeners.get(config.interBrokerListenerName)
-    if (address === undefined || this.#closed) throw new NetworkError(`broker ${brokerId} has no address`, 'ENOTFOUND')
+    if (address === undefined || this.#closed) {
+      throw new NetworkError(`broker ${brokerId} has no registered endpoint`, 'ENOTFOUND')
+    }
     const key = `${brokerId}/${apiKey}`
     const existing = this.#channels.get(key)
     const { host, port } = address

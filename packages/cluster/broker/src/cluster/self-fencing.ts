@@ -62,8 +62,8 @@ export class SelfFencing {
   }
 
   get #noContactReason(): string {
-    if (this.#options.isMetadataDiskFull()) return 'the disk of the metadata log is full'
-    return `no contact to the active controller for more than ${this.#sessionTimeoutMs} ms`
+    if (this.#options.isMetadataDiskFull()) return "the metadata log's disk is full"
+    return `no contact with the active controller for more than ${this.#sessionTimeoutMs} ms`
   }
 
   #hasControllerContact(): boolean {
@@ -86,9 +86,9 @@ export class SelfFencing {
     const wasFenced = this.#fencingReason !== null
     this.#fencingReason = reason
     if (reason === null) {
-      if (wasFenced) broker.logger.log('info', 'the broker serves clients again')
+      if (wasFenced) broker.logger.log('info', 'the broker is serving clients again')
     } else if (!wasFenced) {
-      broker.logger.log('warn', `the broker refuses clients, so that they use other brokers: ${reason}`)
+      broker.logger.log('warn', `the broker is rejecting clients so that they fail over to other brokers: ${reason}`)
       disconnectClients(reason)
     }
   }
@@ -135,7 +135,7 @@ export class SelfFencing {
 /** The reason to believe that other brokers have taken over, or null. */
 function evidenceOfTakeover(results: readonly ProbeResult[]): string | null {
   const count = (kind: ProbeResult): number => results.filter((result) => result === kind).length
-  if (count('fenced') > 0) return 'other brokers know that this one is fenced'
+  if (count('fenced') > 0) return 'other brokers report that this one is fenced'
   // This broker counts toward its own side of the network partition.
-  return count('silent') >= 1 + count('member') ? `${count('silent')} of the other brokers do not respond` : null
+  return count('silent') >= 1 + count('member') ? `${count('silent')} of the other brokers are not responding` : null
 }

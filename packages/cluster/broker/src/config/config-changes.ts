@@ -109,7 +109,7 @@ function warnOfNoEffect(broker: Broker, name: string, after: ReadonlyMap<string,
   for (const [config, value] of after) {
     const reason = noEffectReason(config)
     if (reason === null || before.get(config) === value) continue
-    broker.logger.log('warn', 'a client sets a broker config that has no effect', { config, reason })
+    broker.logger.log('warn', 'a client set a broker config that has no effect', { config, reason })
   }
 }
 

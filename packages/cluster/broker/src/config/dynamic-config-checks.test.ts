@@ -21,10 +21,10 @@ function change(dynamic: Readonly<Record<string, string>>): void {
 
 describe('a change of dynamic broker configs', () => {
   it.each([
-    ['num.io.threads', '3', 'can change from 8 to 4 at least and 16 at most in one step, not to 3'],
-    ['num.io.threads', '17', 'can change from 8 to 4 at least and 16 at most in one step, not to 17'],
-    ['log.cleaner.threads', '3', 'can change from 1 to 1 at least and 2 at most in one step, not to 3'],
-    ['log.cleaner.threads', '0', 'not to 0'],
+    ['num.io.threads', '3', 'cannot change from 8 to 3 in one step: the new value must be between 4 and 16'],
+    ['num.io.threads', '17', 'cannot change from 8 to 17 in one step: the new value must be between 4 and 16'],
+    ['log.cleaner.threads', '3', 'cannot change from 1 to 3 in one step: the new value must be between 1 and 2'],
+    ['log.cleaner.threads', '0', 'from 1 to 0'],
     ['log.cleaner.dedupe.buffer.size', '1048576', 'must be more than 1 MiB for each of log.cleaner.threads'],
     ['log.retention.ms', '0', 'log.retention.ms must be at least 1, or -1 for no limit'],
     ['log.roll.ms', '0', 'log.roll.ms must be at least 1'],
@@ -37,12 +37,12 @@ describe('a change of dynamic broker configs', () => {
     ['max.connections.per.ip', '0', 'only if max.connections.per.ip.overrides allows some addresses'],
     ['max.connections.per.ip.overrides', 'x', 'must be a comma-separated list of ADDRESS:NUMBER; invalid entry: x'],
     ['max.connections.per.ip.overrides', '1.2.3.4:x', 'invalid entry: 1.2.3.4:x'],
-    ['metric.reporters', 'some.Reporter', 'this broker loads no Java classes'],
-    ['principal.builder.class', 'x', 'this broker loads no Java classes'],
+    ['metric.reporters', 'some.Reporter', 'this broker cannot load Java classes'],
+    ['principal.builder.class', 'x', 'this broker cannot load Java classes'],
     ['cordoned.log.dirs', '/logs,/other', 'contains /other, which is not in log.dirs'],
     ['listener.security.protocol.map', 'x', 'must be a comma-separated list of LISTENER:PROTOCOL; invalid entry: x'],
     ['listeners', 'x', 'must be a comma-separated list of NAME://HOST:PORT; invalid entry: x'],
-    ['listeners', 'PLAINTEXT://:9099', 'must keep CONTROLLER'],
+    ['listeners', 'PLAINTEXT://:9099', 'must include CONTROLLER'],
   ])('%s=%s is rejected', (name, value, message) => {
     expect(() => change({ [name]: value })).toThrow(message)
   })
@@ -69,7 +69,7 @@ describe('a change of dynamic broker configs', () => {
   it('is compared with the current value', () => {
     const before = values({ 'num.io.threads': '16' })
     expect(() => checkDynamicChange(before, values({ 'num.io.threads': '32' }), [])).not.toThrow()
-    expect(() => checkDynamicChange(before, values({ 'num.io.threads': '7' }), [])).toThrow('from 16 to 8 at least')
+    expect(() => checkDynamicChange(before, values({ 'num.io.threads': '7' }), [])).toThrow('must be between 8 and')
     // Without the config, the default of 8 is used again.
     expect(() => checkDynamicChange(before, values({}), [])).not.toThrow()
   })

@@ -49,10 +49,11 @@ export function checkDynamicChange(
   }
   for (const name of JAVA_CLASS_CONFIGS) {
     const value = changed(name)
-    if (value !== null) throw ConfigError.invalid(name, value, 'this broker loads no Java classes.')
+    if (value !== null) throw ConfigError.invalid(name, value, 'this broker cannot load Java classes.')
   }
   const reporters = splitList(changed('metric.reporters')).filter((name) => name !== JMX_REPORTER)
-  require(reporters.length === 0, `metric.reporters can only name ${JMX_REPORTER}: this broker loads no Java classes`)
+  require(reporters.length ===
+    0, `metric.reporters can only name ${JMX_REPORTER}: this broker cannot load Java classes`)
   for (const name of THREAD_POOL_CONFIGS) checkPool(name, number(before, name), number(after, name))
   checkCleaner(after)
   checkLogTimes(after)
@@ -123,7 +124,8 @@ function checkListeners(after: BrokerConfigValues, changed: (name: string) => st
     undefined, `listeners must be a comma-separated list of NAME://HOST:PORT; invalid entry: ${invalid}`)
   const names = listeners.map((listener) => listener.slice(0, listener.indexOf(':')))
   const missing = splitList(after.brokerValue('controller.listener.names')).filter((name) => !names.includes(name))
-  require(missing.length === 0, `listeners must keep ${missing.join(', ')}, which controller.listener.names names`)
+  require(missing.length ===
+    0, `listeners must include ${missing.join(', ')}, which is listed in controller.listener.names`)
 }
 
 /** Like Kafka, allow only small steps, so that a single mistake cannot stop a broker. */
@@ -133,7 +135,7 @@ function checkPool(name: string, before: number, after: number): void {
   const max = before * 2
   require(after >= min &&
     after <=
-      max, `${name} can change from ${before} to ${min} at least and ${max} at most in one step, not to ${after}`)
+      max, `${name} cannot change from ${before} to ${after} in one step: the new value must be between ${min} and ${max}`)
 }
 
 /** Local retention must not exceed total retention (KIP-405). */

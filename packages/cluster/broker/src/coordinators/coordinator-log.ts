@@ -106,7 +106,9 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
       const reading = log.read(offset, LOAD_BUFFER_BYTES, { limitOffset: end })
       // Bytes from memory are valid until the next `await`, so retain them first.
       const result = reading instanceof Promise ? await reading : reading
-      if (result.errorCode !== ErrorCode.NONE) throw new AppendError(result.errorCode, `cannot read at ${offset}`)
+      if (result.errorCode !== ErrorCode.NONE) {
+        throw new AppendError(result.errorCode, `cannot read the coordinator log at offset ${offset}`)
+      }
       if (result.sizeInBytes === 0) return
       result.retain()
       try {
@@ -137,7 +139,9 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
     const result = append()
     if (typeof result === 'number') throw new AppendError(result, 'the partition is not accepting coordinator writes')
     const { errorCode, errorMessage, baseOffset, lastOffset } = result
-    if (errorCode !== ErrorCode.NONE) throw new AppendError(errorCode, errorMessage ?? 'the log refused an append')
+    if (errorCode !== ErrorCode.NONE) {
+      throw new AppendError(errorCode, errorMessage ?? 'the coordinator log rejected an append')
+    }
     this.#whenCommitted(baseOffset, lastOffset + 1)
     return lastOffset + 1
   }
@@ -216,7 +220,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
 
   #log(): PartitionLog {
     const log = this.#partition.log
-    if (log === null) throw new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the directory of the partition is offline')
+    if (log === null) throw new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, "the partition's log directory is offline")
     return log
   }
 }

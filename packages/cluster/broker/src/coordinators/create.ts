@@ -83,7 +83,7 @@ function createShareCoordinator({ config, clock, logger, metadata, replicas }: C
       const partition = replicas.findByName(SHARE_STATE_TOPIC, index)
       if (typeof partition === 'number') return
       partition.deleteRecordsTo(offset).catch((error: unknown) => {
-        logger.log('warn', 'old records of share groups could not be deleted; trying again later', { index, error })
+        logger.log('warn', 'failed to delete obsolete share group state; retrying later', { index, error })
       })
     },
   })

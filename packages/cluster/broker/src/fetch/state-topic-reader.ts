@@ -149,7 +149,7 @@ export class StateTopicReader {
       const { clock, logger } = this.#context
       const delayMs = backoffMs(this.#failures++, RETRY_BACKOFF_MS, MAX_RETRY_BACKOFF_MS)
       const level = this.#failures === WARN_AFTER_FAILURES ? 'warn' : 'debug'
-      logger.log(level, 'a state topic cannot be read; retrying', { topic: this.#options.topic.name, leader, error })
+      logger.log(level, 'failed to read a state topic; retrying', { topic: this.#options.topic.name, leader, error })
       this.#busyLeaders.set(leader, clock.schedule(delayMs, pollAgain))
     }
   }
@@ -234,7 +234,7 @@ export class StateTopicReader {
     position.next = Math.max(position.next, read.next)
     position.lastBatch = lastBatchOf(bytes, position.lastBatch)
     const fields = { topic: topic.name, partition: position.index, ...invalid }
-    if (invalid !== null) this.#context.logger.log('warn', 'invalid records of a state topic are skipped', fields)
+    if (invalid !== null) this.#context.logger.log('warn', 'skipped invalid records in a state topic', fields)
   }
 }
 

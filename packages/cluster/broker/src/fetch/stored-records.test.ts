@@ -13,7 +13,7 @@ it('reports a corrupt batch instead of returning its records', async () => {
   const bytes = builder.build()
   bytes.write('9', bytes.indexOf('100'))
   const read = await readStoredRecords(bytes, 0, Infinity, LoopBudget.of(new SimClock()))
-  expect(read).toEqual({ records: [], next: 1, error: 'the checksum is wrong' })
+  expect(read).toEqual({ records: [], next: 1, error: 'checksum mismatch' })
 })
 
 it('does not skip intact batches because the last offset of an earlier batch is damaged', async () => {
@@ -22,7 +22,7 @@ it('does not skip intact batches because the last offset of an earlier batch is 
   const intact = batch(['c'])
   intact.writeBigInt64BE(2n)
   const read = await readStoredRecords(Buffer.concat([damaged, intact]), 0, Infinity, LoopBudget.of(new SimClock()))
-  expect(read).toMatchObject({ next: 2, error: 'the checksum is wrong' })
+  expect(read).toMatchObject({ next: 2, error: 'checksum mismatch' })
 })
 
 it('skips a corrupt batch in one step if its header is consistent', async () => {

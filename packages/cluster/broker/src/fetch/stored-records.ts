@@ -63,7 +63,7 @@ export async function readStoredRecords(
       // A leader serves a corrupt batch if no other replica is in sync.
       const following = offsetAfterDamaged(bytes, at, size) ?? 0
       budget.spend(size)
-      return { records, next: Math.max(next + 1, following), error: 'the checksum is wrong' }
+      return { records, next: Math.max(next + 1, following), error: 'checksum mismatch' }
     }
     let error: string | null = null
     if (batchMagic(bytes, at) < 2) {

@@ -82,7 +82,10 @@ async function describe(
     result.usableBytes = freeBytes
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
-    broker.logger.log('warn', 'the free space of a log directory is unknown', { dir: dir.path, problem: error.message })
+    broker.logger.log('warn', 'failed to determine the free space of a log directory', {
+      dir: dir.path,
+      problem: error.message,
+    })
   }
   return result
 }

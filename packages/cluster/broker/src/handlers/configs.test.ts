@@ -328,7 +328,7 @@ describe('IncrementalAlterConfigs', () => {
     const node = await started()
     const [refused] = await alter(node, [[BROKER, '', [SET, 'num.io.threads', '100']]])
     expect(refused!.errorCode).toBe(ErrorCode.INVALID_REQUEST)
-    expect(refused!.errorMessage).toContain('from 8 to 4 at least and 16 at most')
+    expect(refused!.errorMessage).toContain('must be between 4 and 16')
     expect(codes(await alter(node, [[BROKER, '1', [SET, 'ssl.protocol', 'TLSv1.3']]]))).toEqual([0])
     const [keystore] = await alter(node, [[BROKER, '1', [SET, 'ssl.keystore.type', 'PEM']]])
     expect(keystore!.errorMessage).toContain('only per-listener using the listener prefix: [ssl.keystore.type]')

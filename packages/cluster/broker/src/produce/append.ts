@@ -120,7 +120,11 @@ class BatchAppender {
     const readOnly = broker.metadata.mirrorRefusal(topic.name)
     if (readOnly !== null) return errorResult(index, ErrorCode.POLICY_VIOLATION, readOnly)
     if (topic.name === MIRROR_STATUS_TOPIC && !isAllowedOnCluster(this.#work.call, 'CLUSTER_ACTION')) {
-      return errorResult(index, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Only brokers write the status of mirrors.')
+      return errorResult(
+        index,
+        ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        'Only brokers may write to the mirror status topic.',
+      )
     }
     const invalid = this.#batchError(topic, index, records)
     if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {

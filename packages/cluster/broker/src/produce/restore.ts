@@ -56,7 +56,7 @@ function partitionOf({ topicData, acks }: ProduceRequest, restoreTag: Buffer, ca
   const errorCode = partition.checkLeader(-1)
   if (errorCode !== ErrorCode.NONE) return [errorCode, null]
   if (partition.restoreId === restoreTag.toString('utf8', 8)) return partition
-  return [ErrorCode.POLICY_VIOLATION, `Topic ${topic!.name} is not a part of this restore.`]
+  return [ErrorCode.POLICY_VIOLATION, `Topic ${topic!.name} is not part of this restore.`]
 }
 
 function appendTo(partition: Partition, records: Buffer, requiredEnd: number): RestoreError | null {
@@ -77,7 +77,7 @@ function appendTo(partition: Partition, records: Buffer, requiredEnd: number): R
   }
   if (first === records.length) return null
   if (batchBaseOffset(records, first) < endOffset) {
-    return [ErrorCode.OFFSET_OUT_OF_RANGE, `The log ends at ${endOffset}, in the middle of a batch of the backup.`]
+    return [ErrorCode.OFFSET_OUT_OF_RANGE, `The log ends at ${endOffset}, in the middle of a backed-up batch.`]
   }
   // Copy the records, because the request buffer is reused.
   const result = partition.leaderRole!.appendMirrored(Buffer.from(records.subarray(first)))

@@ -83,7 +83,7 @@ async function attemptOnce(options: TopicWriter, topic: TopicImage, index: numbe
     const { responses } = await peers.request(leader, ProduceRequestType, request, PRODUCE_VERSION)
     return responses[0]!.partitionResponses[0]!.errorCode
   } catch (error) {
-    logger.log('debug', 'the leader of a partition does not respond', { broker: leader, error })
+    logger.log('debug', 'a partition leader is not responding', { broker: leader, error })
     return ErrorCode.NETWORK_EXCEPTION
   }
 }

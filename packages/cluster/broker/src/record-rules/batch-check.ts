@@ -22,7 +22,7 @@ export interface Refusal {
 const MAX_YIELDS = 200
 const TOO_SLOW: Refusal = {
   errorCode: ErrorCode.MESSAGE_TOO_LARGE,
-  errorMessage: 'Checking this batch against its schema takes too long. Send smaller batches',
+  errorMessage: 'Schema validation of this batch exceeded the work limit. Send smaller batches',
   recordErrors: [],
 }
 

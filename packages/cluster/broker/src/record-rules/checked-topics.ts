@@ -34,7 +34,7 @@ export class CheckedTopics {
     if (bytes === null) return topics
     topics.#storedText = bytes.toString()
     const stored = decodeVersionedFile<StoredTopics>(topics.#path, bytes, FORMAT_VERSION)
-    if (stored === null) logger.log('warn', 'damaged checkpoint ignored', { dir, name: FILE })
+    if (stored === null) logger.log('warn', 'ignoring a corrupt checkpoint of validated topics', { dir, name: FILE })
     else topics.#sourceIds = new Map(stored.topics)
     return topics
   }
@@ -74,7 +74,7 @@ export class CheckedTopics {
       .catch((error: unknown) => {
         // The next `set` retries.
         this.#storedText = ''
-        this.#logger.log('warn', 'the list of validated topics cannot be written', { path: this.#path, error })
+        this.#logger.log('warn', 'failed to write the list of validated topics', { path: this.#path, error })
       })
   }
 

@@ -41,13 +41,13 @@ export type Refusals = ReadonlyMap<Buffer, Refusal>
 /** A retriable error. */
 const RULES_UNAVAILABLE: Refusal = {
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
-  errorMessage: 'This broker cannot read the newest schemas now, so it cannot check the records. Try again',
+  errorMessage: 'The broker cannot validate the records, because the latest schemas are unavailable. Try again',
   recordErrors: [],
 }
 
 const CHECK_FAILED: Refusal = {
   ...RULES_UNAVAILABLE,
-  errorMessage: 'This broker has failed to check the records against their contract. Its log says why. Try again',
+  errorMessage: 'The broker failed to validate the records against their contract. Try again, or check the broker log',
 }
 
 export interface RecordChecksOptions {
@@ -134,7 +134,7 @@ export class RecordChecks {
       () => {
         isCurrent = true
       },
-      (error: unknown) => logger.log('debug', 'the newest schemas cannot be read', { error }),
+      (error: unknown) => logger.log('debug', 'failed to read the latest schemas', { error }),
     )
     await settledWithin(clock, CATCH_UP_TIMEOUT_MS, catchUp)
     if (!isCurrent) return new Map([...refused.keys()].map((records) => [records, RULES_UNAVAILABLE]))
@@ -175,7 +175,7 @@ export class RecordChecks {
     try {
       return refusalOf(await check.rest())
     } catch (error) {
-      this.#options.logger.log('error', 'records cannot be checked against a contract', { topic: batch.topic, error })
+      this.#options.logger.log('error', 'failed to validate records against a contract', { topic: batch.topic, error })
       return CHECK_FAILED
     }
   }
@@ -191,7 +191,7 @@ export class RecordChecks {
       topic !== this.#source?.topic &&
       this.#checkedTopics?.isOrphaned(topic, this.#topicId) === true
     ) {
-      const reason = `the topic ${topic} refuses all records, because ${this.#source?.topic} was deleted with its enforced schemas. Register a schema and run \`ottla schema enforce\` again`
+      const reason = `the topic ${topic} rejects all records, because ${this.#source?.topic} was deleted with its enforced schemas. Register a schema and run \`ottla schema enforce\` again`
       return { check: () => reason, rest: null }
     }
     if (topic !== this.#source?.topic) return this.#rules?.checkOf(topic) ?? null
@@ -205,7 +205,7 @@ export class RecordChecks {
     const check: BatchCheck['check'] = ({ key, value }) => {
       const configured = key === null ? null : configuredBy(key, value, hasRule)
       if (configured === null || mayConfigure(configured)) return null
-      return `this record of ${topic} needs the permission ALTER_CONFIGS for the topic ${configured}`
+      return `writing this record to ${topic} requires ALTER_CONFIGS permission on topic ${configured}`
     }
     return { check, rest: null }
   }
@@ -266,7 +266,7 @@ export class RecordChecks {
     const firstRead: Promise<void> = settledWithin(clock, INITIAL_LOAD_TIMEOUT_MS, read).then(() => {
       if (this.#initialLoad !== firstRead || this.#isClosed) return
       this.#initialLoad = null
-      const message = 'the topic of the schemas cannot be read, so topics that may have a check refuse records'
+      const message = 'failed to read the schemas topic; rejecting records for topics that may require validation'
       logger.log('warn', message, { topic: this.#source!.topic })
     })
     this.#initialLoad = firstRead
@@ -301,7 +301,7 @@ export class RecordChecks {
   async #loadRules(topic: TopicImage, scanner: StateTopicReader): Promise<void> {
     scanner.close()
     const rules = await this.#source!.open().catch(async (error: unknown) => {
-      this.#options.logger.log('error', 'the record rules cannot be loaded; retrying', { error })
+      this.#options.logger.log('error', 'failed to load the record rules; retrying', { error })
       await sleep(this.#options.clock, RETRY_BACKOFF_MS)
       return null
     })

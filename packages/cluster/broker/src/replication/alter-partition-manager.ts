@@ -91,7 +91,7 @@ export class AlterPartitionManager {
         toRetry = this.#handleResponse(response, sent)
       }
     } catch (error) {
-      logger.log('warn', 'a new ISR could not be sent to the controller; trying again', { error })
+      logger.log('warn', 'failed to send an ISR change to the controller; retrying', { error })
     }
     this.#isSending = false
     for (const partition of toRetry) this.#unsent.add(partition)
@@ -105,7 +105,7 @@ export class AlterPartitionManager {
   ): readonly Partition[] {
     if (response.errorCode !== ErrorCode.NONE) {
       const error = errorInfo(response.errorCode).name
-      this.#options.logger.log('warn', 'the controller refused to change an ISR; trying again', { error })
+      this.#options.logger.log('warn', 'the controller rejected an ISR change; retrying', { error })
       return [...sent.keys()]
     }
     const codes = new Map(

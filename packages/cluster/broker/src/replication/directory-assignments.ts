@@ -64,7 +64,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     this.#repairs = new ReplicaRepairs(broker)
     this.#report = new ControllerReport({
       broker,
-      subject: 'the directories of replicas',
+      subject: 'replica directory assignments',
       send: (partitions) => this.#send(partitions),
     })
   }

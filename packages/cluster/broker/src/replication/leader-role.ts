@@ -261,7 +261,7 @@ export function isServing(log: PartitionLog): boolean {
 class WaitAbortedError extends Error {
   readonly errorCode: number
   constructor(errorCode: number) {
-    super(`the partition ended all waiting requests with error ${errorCode}`)
+    super(`the partition aborted all pending requests with error ${errorCode}`)
     this.errorCode = errorCode
   }
 }

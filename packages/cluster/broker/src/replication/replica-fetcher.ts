@@ -222,7 +222,7 @@ export class ReplicaFetcher {
     } catch (error) {
       this.#session.reset()
       if (this.#closed) return
-      logger.log('debug', 'a fetch from a leader failed; trying again', { leader: formatAddress(this.address), error })
+      logger.log('debug', 'failed to fetch from a leader; retrying', { leader: formatAddress(this.address), error })
       await sleep(clock, this.#backoffMs(this.#failures++))
       return
     }
@@ -242,7 +242,7 @@ export class ReplicaFetcher {
 
   #request(version: number): FetchRequest {
     if (version < TOPIC_IDS_SINCE) {
-      throw new Error('the leader is older than Kafka 3.1; this broker cannot copy its partitions')
+      throw new Error('the leader is older than Kafka 3.1; this broker cannot replicate its partitions')
     }
     const { brokerId, brokerEpoch, config } = this.#options
     return createFetchRequest({
@@ -348,7 +348,7 @@ export class ReplicaFetcher {
       if (this.#followed.get(partition) !== followed) return
       await role.startAt(found.offset, history)
       const fields = { partition: `${partition.topic}-${partition.index}`, offset: found.offset }
-      logger.log('info', 'this replica begins after the records in the object store', fields)
+      logger.log('info', 'starting this replica after the records in tiered storage', fields)
       followed.notBeforeMs = 0
     } catch (error) {
       this.#backOff(followed, (error as Error).message)
@@ -444,7 +444,7 @@ export class ReplicaFetcher {
     const { partition } = followed
     followed.notBeforeMs = clock.monotonic() + this.#backoffMs(followed.failures++)
     // After a change, brokers get the new metadata at different times. So a few errors are normal.
-    logger.log(followed.failures > 5 ? 'warn' : 'debug', 'a replica cannot follow its leader; trying again', {
+    logger.log(followed.failures > 5 ? 'warn' : 'debug', 'failed to replicate a partition from its leader; retrying', {
       partition: `${partition.topic}-${partition.index}`,
       error,
     })

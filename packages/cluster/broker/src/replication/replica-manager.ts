@@ -255,7 +255,7 @@ export class ReplicaManager {
       const found = logs.get(topic, index)
       if (found !== null && (found.topicId === null || found.topicId === topicId)) return found
       if (found !== null) {
-        logger.log('warn', 'a directory belongs to an older topic with the same name; it is renamed and kept', {
+        logger.log('warn', 'set aside a directory that belongs to an earlier topic with the same name', {
           topic,
           partition: index,
           found: found.topicId,
@@ -267,7 +267,7 @@ export class ReplicaManager {
       return this.#mayBeOffline(directory) ? null : await logs.create(topic, index, topicId)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      logger.log('error', 'the directory of a partition cannot be created; the partition is offline', {
+      logger.log('error', 'failed to create a partition directory; the partition is offline', {
         topic,
         partition: index,
         error: error.message,
@@ -297,7 +297,7 @@ export class ReplicaManager {
       await logs.delete(logsToDelete)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      logger.log('error', 'the directories of deleted partitions cannot be removed', {
+      logger.log('error', 'failed to remove the directories of deleted partitions', {
         partitions: logsToDelete.map(({ topic, partition }) => `${topic}-${partition}`).join(','),
         error: error.message,
       })

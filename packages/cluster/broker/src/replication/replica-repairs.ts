@@ -44,7 +44,8 @@ export class ReplicaRepairs {
       const quarantinePath = await replicas.rebuildFromLeader(replica)
       if (quarantinePath === null) return
       this.#started.mark(1)
-      const message = 'a damaged replica is copied again from its leader. Remove the kept files when it is back in sync'
+      const message =
+        'rebuilding a damaged replica from its leader. Remove the quarantined files once it is back in sync'
       logger.log('warn', message, { partition: `${replica.topic}-${replica.index}`, kept: quarantinePath })
       onReplaced()
     })
@@ -64,12 +65,15 @@ export class ReplicaRepairs {
     const fields = { partition: `${replica.topic}-${replica.index}` }
     if (health === 'lost') {
       const problem = replica.log?.damage ?? 'the disk is full'
-      logger.log('warn', 'a replica cannot work; it leaves the ISR, and another replica leads', { ...fields, problem })
+      logger.log('warn', 'taking a failed replica offline; it will leave the ISR and give up leadership', {
+        ...fields,
+        problem,
+      })
     } else if (health === 'incomplete') {
-      logger.log('info', 'a replica has lost its records; it cannot lead until it has copied them again', fields)
+      logger.log('info', 'a replica has lost its records; it cannot lead until it has replicated them again', fields)
     } else {
       if (before === 'incomplete') this.#completed.mark(1)
-      logger.log('info', 'a replica may lead again', fields)
+      logger.log('info', 'a replica is eligible for leadership again', fields)
     }
   }
 }

@@ -50,9 +50,9 @@ describe('the dead letter queue of a share group', () => {
     chunks[0]!.write('x', chunks[0]!.lastIndexOf('c'))
     expect(await member.acknowledge({ '1-2': REJECT })).toBe(0)
     await node.settle()
-    const marked = [null, { 'payload.omitted': 'the checksum is wrong' }]
+    const marked = [null, { 'payload.omitted': 'checksum mismatch' }]
     expect(await deadLettersIn(node)).toMatchObject([marked, marked])
-    expect(node.warnings).toMatchObject([{ first: 1, last: 2, reason: 'the checksum is wrong' }])
+    expect(node.warnings).toMatchObject([{ first: 1, last: 2, reason: 'checksum mismatch' }])
   })
 
   it('copies the records that follow an unreadable one', async () => {

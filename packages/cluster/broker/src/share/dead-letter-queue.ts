@@ -58,7 +58,7 @@ export class DeadLetterQueue {
       const fields = { group: groupId, topic: source.topic, partition: source.index, queue: topic, error }
       this.#options.logger.log(
         'error',
-        'a share group gives up records without a copy in its dead letter queue',
+        'a share group archived records without copying them to its dead letter queue',
         fields,
       )
     }

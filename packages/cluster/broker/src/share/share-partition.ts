@@ -55,7 +55,7 @@ export class SharePartition {
     this.#store = new StateStore(persister, { groupId, topicId, partition: index, leaderEpoch })
     this.#writes = new RequestBatcher((changes) => this.#write(changes))
     this.#load().catch((error: unknown) => {
-      options.logger.log('error', 'a share group cannot read a partition', { group: groupId, error })
+      options.logger.log('error', 'failed to read a partition for a share group', { group: groupId, error })
       this.end(ErrorCode.KAFKA_STORAGE_ERROR)
     })
   }

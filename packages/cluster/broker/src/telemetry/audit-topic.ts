@@ -55,7 +55,7 @@ export class AuditTopic {
         await writeToTopic(this.#options, this.name, this.#options.id, builder.build())
       } catch (error) {
         const fields = { topic: this.name, events: events.length, error }
-        this.#options.logger.log('error', 'events are missing in the audit topic', fields)
+        this.#options.logger.log('error', 'failed to write events to the audit topic', fields)
       }
     }
     this.#isWriting = false

@@ -81,7 +81,7 @@ export class ConsumerLag {
     } catch (error) {
       // Another broker may be shutting down. Stale values would hide that the lag is unknown.
       this.#samples = []
-      logger.log('debug', 'the lag of consumer groups is unknown for now', { error })
+      logger.log('debug', 'failed to compute consumer group lag', { error })
     }
     const isScraped = clock.monotonic() - this.#lastScrapeMs < IDLE_TIMEOUT_MS
     this.#timer = isScraped && !this.#closed ? clock.schedule(REFRESH_INTERVAL_MS, () => void this.#refresh()) : null

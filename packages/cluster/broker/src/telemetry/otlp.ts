@@ -97,14 +97,14 @@ function parseFields(message: Buffer): Field[] {
     let value = 0
     for (let factor = 1; factor < 2 ** 70; factor *= 128) {
       const byte = message[position++]
-      if (byte === undefined) throw new TelemetryError('the message ends too early')
+      if (byte === undefined) throw new TelemetryError('the OTLP message is truncated')
       value += (byte & 127) * factor
       if (byte < 128) return value
     }
     throw new TelemetryError('a varint is too long')
   }
   const take = (length: number): Buffer => {
-    if (length > message.length - position) throw new TelemetryError('the message ends too early')
+    if (length > message.length - position) throw new TelemetryError('the OTLP message is truncated')
     position += length
     return message.subarray(position - length, position)
   }
@@ -116,7 +116,7 @@ function parseFields(message: Buffer): Field[] {
     else if (type === FIXED64) fields.push({ number, type, bytes: take(8), value: 0 })
     else if (type === LENGTH_DELIMITED) fields.push({ number, type, bytes: take(varint()), value: 0 })
     else if (type === FIXED32) fields.push({ number, type, bytes: take(4), value: 0 })
-    else throw new TelemetryError(`unknown type ${type}`)
+    else throw new TelemetryError(`unknown Protobuf wire type ${type}`)
   }
   return fields
 }

@@ -152,7 +152,7 @@ export class MarkerSender {
           .map(({ partitionIndex }): [string, number] => [name, partitionIndex]),
       )
     } catch (error) {
-      this.#options.logger.log('debug', 'the markers of a transaction did not reach a broker', {
+      this.#options.logger.log('debug', 'failed to send transaction markers to a broker', {
         broker: leader,
         error,
       })
@@ -170,7 +170,7 @@ export class MarkerSender {
     const fields = { topic, producerId, producerEpoch, errorCode }
     this.#options.logger.log(
       'warn',
-      'a partition refused the marker of a transaction, because it already has a newer marker',
+      'a partition rejected a transaction marker, because it already has a newer marker',
       fields,
     )
     return true

@@ -136,7 +136,9 @@ function validateCreation(creation: CreateAclsRequestAclCreation): string | null
 }
 
 function validateHost(host: string, state: ControllerState): { errorCode: number; errorMessage: string } | null {
-  if (host === '') return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'The host is empty: write * for all' }
+  if (host === '') {
+    return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'The host must not be empty: use * for all hosts' }
+  }
   if (!host.includes('/')) return null
   const outdatedNode = [...state.brokers.values(), ...state.controllers.values()].find(
     ({ supportedFeatures }) => (supportedFeatures.get('metadata.version')?.max ?? 0) < CIDR_ACLS_SINCE,
@@ -146,7 +148,7 @@ function validateHost(host: string, state: ControllerState): { errorCode: number
     return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
   }
   if (parseIpNetwork(host) !== null) return null
-  const errorMessage = `Invalid CIDR notation '${host}': write a network such as 10.0.0.0/8 or 2001:db8::/32`
+  const errorMessage = `Invalid CIDR notation '${host}': expected a network such as 10.0.0.0/8 or 2001:db8::/32`
   return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
 }
 

@@ -221,7 +221,7 @@ export function failure(errorCode: number, errorMessage: string = errorInfo(erro
 }
 
 function validateKey({ partition }: SharePartitionKey): Outcome | null {
-  return partition < 0 ? failure(ErrorCode.INVALID_REQUEST, 'The number of a partition must not be negative.') : null
+  return partition < 0 ? failure(ErrorCode.INVALID_REQUEST, 'The partition id must not be negative.') : null
 }
 
 function checkLeaderEpoch(current: SharePartition | undefined, leaderEpoch: number): Outcome | null {

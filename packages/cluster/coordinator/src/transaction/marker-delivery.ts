@@ -72,7 +72,7 @@ export class MarkerDelivery {
       if (remaining.size === 0) break
       if (retries === RETRIES_BEFORE_WARNING) {
         const missing = Array.from(remaining, ([topic, indexes]) => `${topic}-${indexes.join(',')}`)
-        this.#logger.log('warn', 'some partitions did not accept the marker of a transaction; trying again', {
+        this.#logger.log('warn', 'failed to write transaction markers to some partitions; retrying', {
           transactionalId,
           partitions: missing,
         })

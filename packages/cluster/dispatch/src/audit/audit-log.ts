@@ -29,7 +29,7 @@ const MESSAGES: Readonly<Record<AuditEvent['event'], readonly ['info' | 'warn', 
   produced: ['info', 'a client has produced records'],
   consumed: ['info', 'a client has consumed records'],
   export: ['info', 'a user has exported records'],
-  dropped: ['warn', 'events were dropped, because their sender has caused too many'],
+  dropped: ['warn', 'dropped audit events from a client that exceeded the rate limit'],
 }
 
 export interface AuditOptions {

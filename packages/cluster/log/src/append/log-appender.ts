@@ -240,7 +240,7 @@ export class LogAppender {
   #refusedAsUnavailable(): AppendResult {
     return this.#refused(
       ErrorCode.KAFKA_STORAGE_ERROR,
-      `The log of ${this.#log.partitionLabel} accepts no batches at the moment`,
+      `The log of ${this.#log.partitionLabel} is not currently accepting appends`,
     )
   }
 }

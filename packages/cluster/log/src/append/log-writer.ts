@@ -392,8 +392,8 @@ export class LogWriter implements SegmentWriter {
     this.#transitionTo('draining')
     await this.#whenCommitEnds()
     const bytesNeeded = log.segments.unwrittenBytes
-    const remedy = 'make room on the disk, delete records or topics, or lower retention.ms or retention.bytes'
-    log.world.logger.log('error', 'the disk is full, appends are refused', {
+    const remedy = 'free disk space, delete records or topics, or lower retention.ms or retention.bytes'
+    log.world.logger.log('error', 'the disk is full; rejecting appends', {
       log: log.partitionLabel,
       dir: log.dir,
       remedy,
@@ -423,7 +423,7 @@ export class LogWriter implements SegmentWriter {
       if (mayResume && createFiles !== undefined) mayResume = await this.#tryCreateFiles(createFiles)
       if (log.state !== 'full') return
       if (!mayResume) return this.pollForSpace(bytesNeeded, createFiles)
-      log.world.logger.log('info', 'the disk has space again, appends are accepted', { log: log.partitionLabel })
+      log.world.logger.log('info', 'disk space is available again; accepting appends', { log: log.partitionLabel })
       log.becomeOnline()
       this.#pump.pump()
     }

@@ -57,7 +57,7 @@ export class BatchWindows {
     const bytesToRead = Math.min(this.buffer.length - this.#filled, this.#segment.size - this.#position)
     if (bytesToRead === 0) return
     const read = await this.#file.read(this.buffer.subarray(this.#filled, this.#filled + bytesToRead), this.#position)
-    if (read < bytesToRead) throw this.#corruptionError(this.#position + read, 'the file ends too early')
+    if (read < bytesToRead) throw this.#corruptionError(this.#position + read, 'unexpected end of file')
     this.#filled += read
     this.#position += read
   }
@@ -80,7 +80,7 @@ export class BatchWindows {
         throw this.#corruptionError(this.#positionOf(at), 'no valid batch header at this position')
       }
       if (at + size > this.#filled) break
-      if (!isCrcValid(buffer, at, size)) throw this.#corruptionError(this.#positionOf(at), 'the checksum is wrong')
+      if (!isCrcValid(buffer, at, size)) throw this.#corruptionError(this.#positionOf(at), 'checksum mismatch')
       if (batchBaseOffset(buffer, at) <= this.#lastOffset) {
         throw this.#corruptionError(this.#positionOf(at), 'offsets are not increasing')
       }

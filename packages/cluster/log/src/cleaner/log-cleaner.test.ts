@@ -87,9 +87,9 @@ describe('the log cleaner', () => {
     here.world.sim.flipBit('/logs/damaged-0/00000000000000000000.log', 8 * 100)
     here.manager.start()
     await here.world.clock.runFor(60_000)
-    expect(damaged.damage).toMatch(/the checksum is wrong/)
+    expect(damaged.damage).toMatch(/checksum mismatch/)
     expect(here.complaints).toContain(
-      'this partition cannot be compacted; the next attempt is after a restart: damaged',
+      'failed to compact a partition; it will be skipped until the next restart: damaged',
     )
     expect(await readValues(log)).toHaveLength(10)
     expect(checkpoint(here)).toBe('0\n1\nsound 0 400\n')

@@ -139,9 +139,9 @@ export class LogCleaner {
       const fields = { topic: log.topic, partition: log.partition, dir: log.dir, problem: (error as Error).message }
       if (error instanceof UncleanableError) {
         this.#uncleanable.add(log)
-        world.logger.log('error', 'this partition cannot be compacted; the next attempt is after a restart', fields)
+        world.logger.log('error', 'failed to compact a partition; it will be skipped until the next restart', fields)
       } else if (isNoSpace(error)) {
-        world.logger.log('warn', 'the disk has no space to compact this partition; trying again later', fields)
+        world.logger.log('warn', 'insufficient disk space to compact a partition; retrying later', fields)
       } else {
         ignoreDiskError(error as Error)
       }

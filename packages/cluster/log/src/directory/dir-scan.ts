@@ -111,12 +111,12 @@ export async function dropIfNoSegment(
   const suffixes = [LOG_SUFFIX, LOG_SUFFIX + CORRUPT_SUFFIX, LOG_SUFFIX + SWAP_SUFFIX]
   if (names.some((name) => suffixes.some((suffix) => offsetOfFileName(name, suffix) !== null))) return false
   if (names.every((name) => name.startsWith(PARTITION_METADATA_FILE))) {
-    logger.log('warn', 'a partition has no files; its directory is removed', { dir: path })
+    logger.log('warn', 'removing an empty partition directory', { dir: path })
     await disk.removeDir(path)
   } else {
     const unique = random.bytes(16).toString('hex')
     const kept = `${dir.path}/${suffixedDirName(found.topic, found.partition, unique, STRAY_DIR_SUFFIX)}`
-    logger.log('error', 'all segments of a partition are missing; its directory is renamed and kept', { dir: kept })
+    logger.log('error', 'all segments of a partition are missing; setting its directory aside', { dir: kept })
     await disk.rename(path, kept)
   }
   await disk.syncDir(dir.path)

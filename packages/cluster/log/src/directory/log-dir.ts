@@ -142,7 +142,9 @@ export class LogDir {
     const entries = bytes === null ? [] : parseOffsetCheckpoint(bytes.toString('utf8'))
     if (bytes !== null && entries?.length === 0) this.#contents.set(name, formatOffsetCheckpoint([]))
     if (name === 'recovery-point-offset-checkpoint') this.#lacksRecoveryPoints = bytes === null || entries === null
-    if (entries === null) this.#world.logger.log('warn', 'damaged checkpoint ignored', { dir: this.path, name })
+    if (entries === null) {
+      this.#world.logger.log('warn', 'ignoring a corrupt checkpoint of validated topics', { dir: this.path, name })
+    }
     return new Map((entries ?? []).map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]))
   }
 

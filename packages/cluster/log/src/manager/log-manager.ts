@@ -354,7 +354,7 @@ export class LogManager {
     const strays = [...this.logs()].filter((log) => !isAssigned(log))
     for (const { topic, partition } of strays) this.losses.remove(`${topic}-${partition}`)
     await this.#deleter.closeAndRename(strays, STRAY_DIR_SUFFIX, (_dir, path) =>
-      logger.log('warn', 'this log is not in the metadata; its directory is renamed and kept', { dir: path }),
+      logger.log('warn', 'a log is not in the cluster metadata; setting its directory aside', { dir: path }),
     )
     return strays.map(({ topic, partition }) => `${topic}-${partition}`)
   }
@@ -526,7 +526,7 @@ export class LogManager {
   }
 
   #warnOfSlowStartup(dir: LogDir): void {
-    const message = 'the disk is full: the next start has to read the logs of this directory, and may take longer'
+    const message = 'the disk is full: the next start must scan the logs of this directory, and may take longer'
     this.#options.world.logger.log('warn', message, { dir: dir.path })
   }
 

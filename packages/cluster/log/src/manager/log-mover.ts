@@ -127,7 +127,7 @@ export class LogMover {
     const fields = { log: `${log.topic}-${log.partition}`, from: current.dir.path, to: dir.path }
     try {
       if (await move.run()) {
-        if (dir.online) world.logger.log('info', 'a partition has moved to another log directory', fields)
+        if (dir.online) world.logger.log('info', 'moved a partition to another log directory', fields)
         onMoved(log)
         return
       }
@@ -135,10 +135,14 @@ export class LogMover {
       if (!(error instanceof DiskError)) throw error
       // If the partition was deleted during the move, its files are missing.
       if (log.state !== 'closed') {
-        world.logger.log('error', 'a partition could not be copied to another log directory; it stays where it is', {
-          ...fields,
-          problem: error.message,
-        })
+        world.logger.log(
+          'error',
+          'failed to move a partition to another log directory; it remains in its current directory',
+          {
+            ...fields,
+            problem: error.message,
+          },
+        )
         const damaged = `${error.path}/`.startsWith(`${dir.path}/`) ? dir : current.dir
         if (!isNoSpace(error)) onFailure(damaged, error)
       }

@@ -155,7 +155,7 @@ export class MoveMarkers {
 
   /** The target was replaced or removed from `log.dirs`, possibly after it had accepted more records. */
   async #reinstate(marker: MoveEntry): Promise<void> {
-    const message = 'the target of an interrupted move is gone; using the original, which may lack recent records'
+    const message = 'the target of an interrupted move is missing; using the original, which may lack recent records'
     this.#world.logger.log('error', message, { log: marker.name, dir: marker.dir.path })
     marker.dir.losses.add({ partition: marker.name, status: 'suspected', ranges: [], reason: message })
     await marker.dir.losses.save()
@@ -167,7 +167,7 @@ export class MoveMarkers {
   async #setAside(future: MoveEntry): Promise<void> {
     const { disk, logger } = this.#world
     const path = pathOf(future, STRAY_DIR_SUFFIX)
-    logger.log('warn', 'the source of an interrupted move is gone; the partial copy is renamed and kept', { dir: path })
+    logger.log('warn', 'the source of an interrupted move is missing; setting the partial copy aside', { dir: path })
     await disk.rename(pathOf(future, FUTURE_DIR_SUFFIX), path)
     await disk.syncDir(future.dir.path)
   }

@@ -28,7 +28,7 @@ export class Scheduler {
     this.after(typeof intervalMs === 'number' ? intervalMs : intervalMs(), () => {
       work()
         .catch((error: Error) => {
-          this.#world.logger.log('error', 'periodic work on the logs failed', { problem: error.message })
+          this.#world.logger.log('error', 'periodic log maintenance failed', { problem: error.message })
         })
         .finally(() => this.every(intervalMs, work))
     })

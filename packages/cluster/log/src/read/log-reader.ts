@@ -58,7 +58,7 @@ async function verifyBatch(file: ReadableFile, position: number, size: number): 
   const batch = Buffer.allocUnsafe(size)
   const isWhole = (await file.read(batch, position)) === size
   if (isWhole && (batchMagic(batch, 0) < 2 || isCrcValid(batch, 0, size))) return
-  throw new DamagedBatchError(`the checksum of the batch at position ${position} is wrong`)
+  throw new DamagedBatchError(`checksum mismatch in the batch at position ${position}`)
 }
 
 function withDeferredBytes(file: DiskFile, segment: Segment, tail: Tail): ReadableFile {
@@ -163,7 +163,9 @@ export class LogReader {
       if (isHeaderComplete(buffer, at)) {
         if (!isSizePlausible(buffer, at, remainingBytes)) {
           memory.release()
-          throw new DamagedBatchError(`${segment.baseOffset}.log: no batch of ${remainingBytes} bytes at ${position}`)
+          throw new DamagedBatchError(
+            `${segment.baseOffset}.log: no complete batch in the ${remainingBytes} bytes at position ${position}`,
+          )
         }
         const baseOffset = batchBaseOffset(buffer, at)
         try {

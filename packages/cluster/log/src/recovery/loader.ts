@@ -80,7 +80,7 @@ async function loadFiles(options: OpenLogOptions, files: PartitionFiles, epochs:
   const lastBatchAnomaly = await readSegments(options, files, found, witnesses, epochs, producers)
   const anomalies = [...restored, ...gaps, lastBatchAnomaly].filter((anomaly) => anomaly !== null)
   if (await epochs.repair(files, found.segments, isTiered)) {
-    logger.log('warn', 'leader-epoch-checkpoint was wrong and is rebuilt from the batches', { dir: files.dir })
+    logger.log('warn', 'leader-epoch-checkpoint is inconsistent; rebuilding it from the log', { dir: files.dir })
   }
 
   const segments = await startAtCheckpoint(options, files, found.segments)

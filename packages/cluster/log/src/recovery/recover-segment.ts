@@ -101,7 +101,7 @@ async function truncateTornTail(scan: SegmentScan, file: DiskFile, tail: BadTail
     const reason = `${file.path} had a damaged or incomplete write at position ${position}; the bytes from there on are kept in ${kept}`
     await options.beforePossibleLoss?.({ from: nextOffset, to: null, reason, mayBeTorn: kind === 'hole' })
   }
-  options.world.logger.log('warn', 'the last write before the crash was incomplete; its bytes are removed', {
+  options.world.logger.log('warn', 'the last write before the crash was incomplete; truncating it', {
     segment: segment.path(files.dir, LOG_SUFFIX),
     position,
     bytes: segment.size - position,

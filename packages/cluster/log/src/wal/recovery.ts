@@ -163,7 +163,7 @@ class WalRecovery {
     // The last commit may have been acknowledged too, unless a part of it never reached the disk.
     const isTorn = faults.some((fault) => !wasFlushed(fault) && fault.isIncomplete)
     const damage = isTorn ? faults.filter(wasFlushed) : faults
-    if (isTorn) logger.log('warn', 'the last commit before the crash was incomplete and is cut off', { file: path })
+    if (isTorn) logger.log('warn', 'the last commit before the crash was incomplete and was discarded', { file: path })
     const hasGap = nextLsn !== null && baseLsn + end !== nextLsn
     if (damage.length > 0 || hasGap) {
       this.#damagedFiles.push(name)

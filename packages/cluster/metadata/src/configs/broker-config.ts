@@ -266,7 +266,7 @@ function checkInterBroker(config: BrokerConfig, names: readonly string[]): void 
   }
   if (!names.includes(name)) {
     throw new ConfigError(
-      `Brokers talk to each other over the listener ${name}, which is not in listeners (${names.join(',')}): set inter.broker.listener.name to one of them`,
+      `The inter-broker listener ${name} is not in listeners (${names.join(',')}): set inter.broker.listener.name to one of them`,
     )
   }
 }
@@ -279,7 +279,7 @@ function checkQuorum(config: BrokerConfig): void {
     )
   }
   const ids = quorumVoters.map(({ id }) => id)
-  if (new Set(ids).size !== ids.length) throw new ConfigError('controller.quorum.voters names a node id twice')
+  if (new Set(ids).size !== ids.length) throw new ConfigError('controller.quorum.voters contains a duplicate node id')
   if (ids.length === 0) return
   if (config.isController && !ids.includes(nodeId)) {
     throw new ConfigError(

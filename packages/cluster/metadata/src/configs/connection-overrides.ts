@@ -11,13 +11,13 @@ export function parseConnectionOverrides(text: string): Map<string, number> {
   const limits = new Map<string, number>()
   for (const pair of text.split(',').filter((part) => part.trim() !== '')) {
     const [, host = '', limit = ''] = /^\s*(.*?)\s*:\s*\+?(\d+)\s*$/.exec(pair) ?? []
-    if (limit === '') throw ConfigError.invalid(KEY, text, `write address:limit, not "${pair.trim()}"`)
+    if (limit === '') throw ConfigError.invalid(KEY, text, `expected address:limit, not "${pair.trim()}"`)
     if (host === 'localhost') {
       for (const ip of ['127.0.0.1', '::1']) limits.set(ip, Number(limit))
     } else if (/^\d+(\.\d+){3}$/.test(host) || /^[\da-f]*:[\da-f:.]*$/i.test(host)) {
       limits.set(host.toLowerCase(), Number(limit))
     } else {
-      throw ConfigError.invalid(KEY, text, `"${host}" is not an IP address, and Ottla does not look up names`)
+      throw ConfigError.invalid(KEY, text, `"${host}" is not an IP address, and Ottla does not resolve host names`)
     }
   }
   return limits

@@ -37,11 +37,11 @@ export function parseListeners(
   return entries.map((entry) => {
     const match = /^([A-Za-z0-9_.-]+):\/\/(\[[0-9a-fA-F:.%]+\]|[^:/[\]]*):(-?\d+)$/.exec(entry.trim())
     if (match === null) {
-      throw new ConfigError(`Invalid value ${entry} for configuration ${key}: write NAME://host:port`)
+      throw new ConfigError(`Invalid value ${entry} for configuration ${key}: expected NAME://host:port`)
     }
     const name = match[1]!.toUpperCase()
     const port = Number(match[3])
-    if (port < 0 || port > 65535) throw ConfigError.invalid(key, entry, `${port} is not a port`)
+    if (port < 0 || port > 65535) throw ConfigError.invalid(key, entry, `${port} is not a valid port`)
     const securityProtocol = protocols.get(name)
     if (securityProtocol === undefined) {
       throw new ConfigError(
@@ -63,7 +63,7 @@ export function parseProtocolMap(text: string): Map<string, string> {
       .trim()
       .toUpperCase()
     if (at < 0 || name === '' || !SECURITY_PROTOCOLS.has(protocol)) {
-      throw ConfigError.invalid('listener.security.protocol.map', text, `write NAME:PROTOCOL, not "${pair.trim()}"`)
+      throw ConfigError.invalid('listener.security.protocol.map', text, `expected NAME:PROTOCOL, not "${pair.trim()}"`)
     }
     map.set(name, protocol)
   }

@@ -20,7 +20,7 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
   const isCompacted = resolver.topicValue(after, 'cleanup.policy')?.includes('compact') === true
   if (topic === REMOTE_LOG_METADATA_TOPIC && isCompacted) {
     throw new ConfigError(
-      `${topic} needs cleanup.policy=delete. Its records have no keys, so compaction would lose all remote segments.`,
+      `${topic} requires cleanup.policy=delete. Its records have no keys, so compaction would lose all remote segments.`,
     )
   }
   if (!isFlagSet(after, ENABLE_CONFIG)) {
@@ -50,14 +50,14 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
     const total = value(totalName)
     const local = value(localName) === SAME_AS_TOTAL ? total : value(localName)
     if (total > UNLIMITED && (local === UNLIMITED || local > total)) {
-      throw ConfigError.invalid(localName, local, `Value must not be more than ${totalName}, which is ${total}.`)
+      throw ConfigError.invalid(localName, local, `Value must not exceed ${totalName}, which is ${total}.`)
     }
     if (local !== total && isFlagSet(after, 'remote.log.copy.disable')) {
       const fix = `With remote.log.copy.disable=true, new records are only local. Set it to ${totalName}, or to -2.`
       throw ConfigError.invalid(localName, local, fix)
     }
     if (local > UNLIMITED && value(lagName) > local) {
-      throw ConfigError.invalid(lagName, value(lagName), `Value must not be more than the local retention, ${local}.`)
+      throw ConfigError.invalid(lagName, value(lagName), `Value must not exceed the local retention, ${local}.`)
     }
   }
 }

@@ -38,7 +38,7 @@ export function unsupportedKeyError(key: string, value: string, hasProcessRoles:
   const isMigrating = key === 'zookeeper.metadata.migration.enable' && value.trim().toLowerCase() === 'true'
   if (isMigrating || (key === 'zookeeper.connect' && !hasProcessRoles)) {
     return (
-      `${key} belongs to Kafka before 4.0 (ZooKeeper): remove it. A cluster that still runs on ZooKeeper is migrated ` +
+      `${key} is a ZooKeeper-era config that Kafka 4.0 removed: remove it. A cluster that still runs on ZooKeeper must be migrated ` +
       'with Apache Kafka 3.9 first; then set process.roles, node.id and controller.quorum.voters.'
     )
   }

@@ -17,7 +17,7 @@ const NO_EFFECT_REASONS: readonly (readonly [reason: string, names: RegExp])[] =
   ['Ottla detects the type from the file', /^ssl\.(key|trust)store\.type$/],
   ['Ottla reads it only from server.properties', /^ssl\.(?!(keystore\.location|truststore\.(location|password))$)/],
   ['Ottla reads it only from server.properties', /^(sasl\.|config\.providers$)/],
-  ['Ottla runs no Java classes', /^(metric\.reporters|principal\.builder\.class)$/],
+  ['Ottla cannot run Java classes', /^(metric\.reporters|principal\.builder\.class)$/],
   ['Ottla uses the listeners of server.properties', /^(listeners|listener\.security\.protocol\.map)$/],
   ['Ottla has no such limit yet', /^(group|share)\.coordinator\.cached\.buffer\.max\.bytes$/],
   ['Ottla does not preallocate segments', /^log\.preallocate$/],

@@ -220,7 +220,7 @@ function leaderOf({ metadata }: Engine, { partition, topicState }: MirroredParti
   }
   if (topicState.sourceTopicId !== ZERO_UUID && info.id !== topicState.sourceTopicId) {
     const remedy = `To copy the new one, run: ottla topic delete ${topic}`
-    return new Error(`the topic of the source was deleted and created again. The mirror keeps its records. ${remedy}`)
+    return new Error(`the source topic was deleted and recreated. The mirror keeps its records. ${remedy}`)
   }
   return metadata.leader(topic, index) ?? new Error('the partition has no leader in the source')
 }

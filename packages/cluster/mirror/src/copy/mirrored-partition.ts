@@ -98,7 +98,7 @@ export class MirroredPartition {
       this.blockedReason = error.message
       return
     }
-    const remedy = `To copy the topic anew, run: ottla topic delete ${this.partition.topic}`
+    const remedy = `To copy the topic again, run: ottla topic delete ${this.partition.topic}`
     this.#failure = `${error.message}. The mirror keeps its records. ${remedy}`
     this.#world.logger.log('error', 'a mirrored partition has stopped', { partition: this.name, reason: this.#failure })
   }
@@ -125,13 +125,15 @@ export class MirroredPartition {
     const offset = this.topicState.truncateTo?.[this.partition.index]
     if (offset === undefined || offset >= this.log.endOffset || !this.#shouldCopy || this.#isTruncating) return
     if (offset < this.log.logStartOffset) {
-      this.failed(new DivergenceError(`all records of this partition are from after the switch at offset ${offset}`))
+      this.failed(
+        new DivergenceError(`all records of this partition were written after the switchover at offset ${offset}`),
+      )
       return
     }
     // The truncation is local, so remote segments would keep the removed records.
     if (this.log.isTiered) {
       this.failed(
-        new DivergenceError(`a topic with tiered storage cannot be truncated to the switch at offset ${offset}`),
+        new DivergenceError(`a topic with tiered storage cannot be truncated to the switchover at offset ${offset}`),
       )
       return
     }

@@ -44,7 +44,7 @@ it.each([
 it.each([
   [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }, 1, /leader/i],
   [{ highWatermark: 0 }, 2, /ends at offset 0/],
-  [{ records: at(1, 'b').fill(7, 17, 21) }, 1, /cannot append/],
+  [{ records: at(1, 'b').fill(7, 17, 21) }, 1, /failed to append to the mirror topic/],
 ])('reports a retriable error (%#)', async (data, epoch, message) => {
   await expect((await setUp()).respond(data, epoch)).rejects.toThrow(message)
 })

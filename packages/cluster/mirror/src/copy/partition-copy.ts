@@ -119,7 +119,7 @@ export class PartitionCopy {
     const { errorCode, chunks } = reading instanceof Promise ? await reading : reading
     if (errorCode !== ErrorCode.NONE) throw new Error(`the last batch cannot be read: ${errorInfo(errorCode).text}`)
     if (chunks.length === 0 || matchesSourceBatch(chunks[0]!, records)) return
-    const causes = 'It had an unclean leader election, or its topic was created again'
+    const causes = 'It had an unclean leader election, or its topic was recreated'
     throw new DivergenceError(`the source and the mirror have different records at offset ${end - 1}. ${causes}`)
   }
 
@@ -129,11 +129,13 @@ export class PartitionCopy {
     while (at < records.length && batchNextOffset(records, at) <= log.endOffset) at += nextBatch(records, at)
     if (at === records.length) return
     if (batchBaseOffset(records, at) < log.endOffset) {
-      throw new DivergenceError(`the mirror ends at offset ${log.endOffset}, in the middle of a batch of the source`)
+      throw new DivergenceError(`the mirror ends at offset ${log.endOffset}, in the middle of a source batch`)
     }
     const result = partition.leaderRole!.appendMirrored(records.subarray(at))
-    if (typeof result === 'number') throw new Error(`the mirror cannot append: ${errorInfo(result).text}`)
-    if (result.errorCode !== ErrorCode.NONE) throw new Error(`the mirror cannot append: ${result.errorMessage}`)
+    if (typeof result === 'number') throw new Error(`failed to append to the mirror topic: ${errorInfo(result).text}`)
+    if (result.errorCode !== ErrorCode.NONE) {
+      throw new Error(`failed to append to the mirror topic: ${result.errorMessage}`)
+    }
     this.#uncommittedAppends++
     partition.whenCommitted(result.lastOffset, () => this.#uncommittedAppends--)
     this.stored = new Promise((resolve) => partition.whenAcknowledged(result.lastOffset, ACKS_LEADER, resolve))

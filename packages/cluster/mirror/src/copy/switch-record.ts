@@ -28,7 +28,7 @@ export class LedgerChecks {
     try {
       this.#results.set(topic, await isLedger(local.engine, topic))
     } catch (error) {
-      logger.log('warn', 'a stopped mirror topic cannot be read; trying again', { topic, error })
+      logger.log('warn', 'failed to read a stopped mirror topic; retrying', { topic, error })
       await sleep(broker.clock, RETRY_BACKOFF_MS)
       this.#results.delete(topic)
     }

@@ -23,7 +23,7 @@ describe('a promotion', () => {
     }
     await two.run(two.a.admin().groups.commit('billing', { ...ORDERS, offset: 6 }))
     expect(await two.run(promoted)).toMatchObject({ state: 'stopped', lag: 0, abortedTransactions: 0 })
-    expect(waits).toContain('the source still gets writes, for example in orders-0. Stop its producers')
+    expect(waits).toContain('the source is still receiving writes, for example in orders-0. Stop its producers')
     await two.write(two.b, 'orders', 'g')
     expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e', '5:f', '6:g'])
     await two.run(two.a.admin().groups.commit('billing', { ...ORDERS, offset: 1 }))

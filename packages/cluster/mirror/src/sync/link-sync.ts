@@ -66,7 +66,7 @@ export class LinkSync {
       await this.#report(pass, await this.#run(pass, this.#status.reports.ofPartitions(id)))
     } catch (error) {
       const level = this.#abort.signal.aborted ? 'debug' : 'warn'
-      logger.log(level, 'a mirror could not be synchronized; trying again', { mirror: this.#name, error })
+      logger.log(level, 'failed to synchronize a mirror; retrying', { mirror: this.#name, error })
       return Math.max(PAUSE_MS[order], PAUSE_MS.promoting)
     }
     return PAUSE_MS[order]
@@ -152,7 +152,7 @@ export class LinkSync {
     if (json === this.#lastReportJson) return
     for (const problem of content.problems) {
       if (before?.problems.includes(problem) !== true) {
-        this.#world.logger.log('warn', 'a mirror has a problem', { mirror: this.#name, problem })
+        this.#world.logger.log('warn', 'mirror synchronization reported a problem', { mirror: this.#name, problem })
       }
     }
     const report: LinkReport = { atMs: this.#world.broker.clock.now(), ...content }

@@ -44,7 +44,7 @@ export class Promotion {
     if (nowMs < atMs + QUIET_PERIOD_MS) {
       return name === ''
         ? `${QUIET_PERIOD_MS / 1000} s without a write in the source`
-        : `the source still gets writes, for example in ${name}. Stop its producers`
+        : `the source is still receiving writes, for example in ${name}. Stop its producers`
     }
     const open = ends.find(({ offset }, at) => stable[at]!.offset !== offset)
     if (open !== undefined) return `the source has an open transaction in ${nameOf(open)}`

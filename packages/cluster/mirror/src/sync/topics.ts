@@ -162,7 +162,7 @@ async function checkAdoptable(pass: SyncPass, { name, partitions }: TopicInfo): 
   if (ends.length <= partitions.length && ends.every(({ offset }) => offset === 0)) return
   const option = topicPolicy(name).mirror === 'with-schemas' ? '--no-schemas' : '--exclude REGEX'
   throw new Error(
-    `this cluster has a topic with this name. Delete it, or leave it out: ottla mirror update ${pass.name} ${option}`,
+    `this cluster already has a topic with this name. Delete it, or exclude it: ottla mirror update ${pass.name} ${option}`,
   )
 }
 

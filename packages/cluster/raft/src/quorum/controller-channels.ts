@@ -46,7 +46,7 @@ export class ControllerChannels {
         const isPreVote = body.topics[0]?.partitions[0]?.preVote === true
         // Versions without the field `preVote` would count this as a real vote.
         const ofVersion = (version: number): typeof body => {
-          if (isPreVote && version < 2) throw new UnsupportedRequestError(`node ${to.id} knows no pre-votes`)
+          if (isPreVote && version < 2) throw new UnsupportedRequestError(`node ${to.id} does not support pre-vote`)
           return body
         }
         return { api: 'Vote', body: await channel.request(VoteRequestType, ofVersion) }

@@ -48,7 +48,7 @@ export function readFetchedBatches(
   while (problem === null) {
     const size = nextBatch(records, position)
     if (size <= 0) {
-      if (size < 0) problem = 'the bytes are no batch'
+      if (size < 0) problem = 'the data is not a valid batch'
       break
     }
     problem = validateBatch(records, position, expectedOffset, epoch, maxEpoch)
@@ -73,14 +73,14 @@ function validateBatch(
   minEpoch: number,
   maxEpoch: number,
 ): string | null {
-  if (batchMagic(records, position) !== 2) return 'the batch is of an old format'
+  if (batchMagic(records, position) !== 2) return 'the batch uses a legacy message format'
   const error = batchError(records, position)
   if (error !== null) return error
   const baseOffset = batchBaseOffset(records, position)
   if (baseOffset !== expectedOffset) return `the batch begins at offset ${baseOffset}, expected ${expectedOffset}`
   const epoch = batchLeaderEpoch(records, position)
   if (epoch >= minEpoch && epoch <= maxEpoch) return null
-  return `the batch is of epoch ${epoch}, but the log has reached ${minEpoch} and the leader ${maxEpoch}`
+  return `the batch has epoch ${epoch}, but the log has reached ${minEpoch} and the leader ${maxEpoch}`
 }
 
 /** Returns null if the batch cannot be read. */

@@ -174,7 +174,7 @@ function truncate(core: Core, leaderEnd: { readonly epoch: number; readonly offs
   if (offset >= core.log.endOffset) return true
   core.log.truncate(offset)
   core.queueLogWork({ type: 'truncate', offset })
-  core.logMessage('info', `truncated to offset ${offset}, where the log of node ${core.leaderId} differs`)
+  core.logMessage('info', `truncated to offset ${offset}, where the log of node ${core.leaderId} diverges`)
   return true
 }
 
@@ -193,7 +193,7 @@ function checkCaughtUp(core: Core): void {
   if (core.catchUpOffset === null || core.log.flushedOffset < core.catchUpOffset) return
   core.catchUpOffset = null
   core.notify({ type: 'caughtUp' })
-  core.logMessage('info', 'the metadata log is replicated again')
+  core.logMessage('info', 'the metadata log has been replicated again')
 }
 
 /** Returns false if even the first batch is unusable. */
@@ -201,7 +201,7 @@ function append(core: Core, bytes: Buffer): boolean {
   if (bytes.length === 0) return true
   const baseOffset = core.log.endOffset
   const { batches, records, problem } = readFetchedBatches(bytes, core.log, core.epoch)
-  if (problem !== null) core.logMessage('warn', `records of node ${core.leaderId} were not taken: ${problem}`)
+  if (problem !== null) core.logMessage('warn', `rejected records from node ${core.leaderId}: ${problem}`)
   const last = batches.at(-1)
   if (last === undefined) return problem === null
   for (const { endOffset, epoch, control } of batches) core.log.append(endOffset, epoch, control)

@@ -211,7 +211,7 @@ export class KRaftQuorum implements Quorum {
    * when the change is appended.
    */
   upgradeKRaftVersion(version: number, validateOnly: boolean): Promise<string | null> {
-    if (this.#closed || !this.#started) return Promise.resolve('this node takes no part in the quorum')
+    if (this.#closed || !this.#started) return Promise.resolve('this node is not participating in the quorum')
     return new Promise((resolve) => {
       this.#upgradeCallbacks.push(resolve)
       this.#enqueue({ type: 'upgradeKRaftVersion', version, validateOnly })
@@ -401,7 +401,7 @@ export class KRaftQuorum implements Quorum {
     if (own.directoryId === directoryId || own.directoryId === ZERO_UUID) return
     this.#logThrottled(
       'warn',
-      `this controller only copies the metadata: node ${nodeId} votes from directory ${own.directoryId}, and this one is ${directoryId}. If another controller has this node.id, give one of them a new id. If the old disk is lost, run \`ottla cluster add-controller ${nodeId}\``,
+      `this controller is only an observer: node ${nodeId} votes from directory ${own.directoryId}, and this one is ${directoryId}. If another controller has this node.id, give one of them a new id. If the old disk is lost, run \`ottla cluster add-controller ${nodeId}\``,
     )
   }
 
@@ -485,7 +485,9 @@ export class KRaftQuorum implements Quorum {
         if (response.api === 'FetchSnapshot') response.body.topics[0]!.partitions[0]!.unalignedRecords = bytes
       } catch (error) {
         // The follower receives an empty response and retries.
-        this.#options.world.logger.child('raft').log('warn', 'records for a follower cannot be read', { error })
+        this.#options.world.logger
+          .child('raft')
+          .log('warn', 'failed to read metadata records for a follower', { error })
       }
     }
     pending.resolve(response)
@@ -552,7 +554,9 @@ export class KRaftQuorum implements Quorum {
 
   #fail(error: Error): void {
     if (this.#closed) return
-    this.#options.world.logger.child('raft').log('error', 'the quorum stops on this node', { error })
+    this.#options.world.logger
+      .child('raft')
+      .log('error', 'this node is leaving the quorum after a fatal error', { error })
     this.#shutDown(error instanceof AppendError ? error : new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, error.message))
     this.#options.onFailure?.(error)
   }
@@ -569,7 +573,9 @@ export class KRaftQuorum implements Quorum {
       resolve(failedResponse(api, ErrorCode.BROKER_NOT_AVAILABLE))
     }
     this.#pendingRequests.clear()
-    for (const resolve of this.#upgradeCallbacks.splice(0)) resolve('this node takes no part in the quorum any more')
+    for (const resolve of this.#upgradeCallbacks.splice(0)) {
+      resolve('this node is no longer participating in the quorum')
+    }
     const term = this.#term
     this.#term = null
     term?.end(error)

@@ -161,7 +161,7 @@ function handle(core: Core, input: QuorumInput): void {
     case 'snapshotDamaged':
       return onSnapshotDamaged(core)
     case 'resign':
-      if (core.role.name === 'Leader' && core.epoch === input.epoch) core.role.resignReason = 'the controller gave up'
+      if (core.role.name === 'Leader' && core.epoch === input.epoch) core.role.resignReason = 'the controller resigned'
       return
     case 'upgradeKRaftVersion': {
       const errorMessage = upgradeKRaftVersion(core, input.version, input.validateOnly)
@@ -213,7 +213,7 @@ function onResponse(core: Core, id: number, response: RaftResponse): void {
 
 function refusalText({ options }: Core, from: number, api: RaftApi, errorCode: number): string {
   if (errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID) return `node ${from} responded to ${api} with error ${errorCode}`
-  return `another controller belongs to another cluster. This node has cluster id ${options.clusterId}: compare it with meta.properties of the other controllers`
+  return `a controller belongs to a different cluster. This node has cluster id ${options.clusterId}: compare it with meta.properties of the other controllers`
 }
 
 function isVoterChangeApi(api: RaftApi): boolean {

@@ -173,11 +173,11 @@ export function upgradeKRaftVersion(core: Core, version: number, validateOnly: b
   const { role: leader, log } = core
   if (leader.name !== 'Leader') return 'this node is not the leader of the quorum'
   if (log.kraftVersion === version || leader.requestedKRaftVersion === version) return null
-  if (version < log.kraftVersion) return `kraft.version cannot go back from ${log.kraftVersion} to ${version}`
+  if (version < log.kraftVersion) return `kraft.version cannot be downgraded from ${log.kraftVersion} to ${version}`
   const voters = leader.reportedVoters
   const tooOld = voters.filter((voter) => !supportsVersion(voter, version)).map(({ id }) => id)
   if (tooOld.length > 0) {
-    return `not all voters support kraft.version ${version}: ${tooOld.join(', ')} ${tooOld.length === 1 ? 'does' : 'do'} not, or did not say so yet`
+    return `not all voters support kraft.version ${version}: ${tooOld.join(', ')} ${tooOld.length === 1 ? 'does' : 'do'} not, or support has not been reported yet`
   }
   if (validateOnly) return null
   const records: ControlRecord[] = [{ type: 'kraftVersion', version }]

@@ -13,7 +13,7 @@ const INT32_MAX = 0x7fffffff
 export function checkStart(log: StoredLog, options: Omit<QuorumOptions, 'timeouts' | 'random'>): void {
   const { dir, quorumState } = log
   const epoch = Math.max(quorumState?.leaderEpoch ?? 0, log.lastEpoch)
-  if (epoch >= INT32_MAX) throw new DamagedMetadataError(`${dir}: there is no epoch after ${epoch}`)
+  if (epoch >= INT32_MAX) throw new DamagedMetadataError(`${dir}: the leader epoch has reached its maximum, ${epoch}`)
   const { kraftVersion, voters } = log.voters
   if (kraftVersion > 0 && voters === null) {
     throw new DamagedMetadataError(`${dir}: kraft.version is ${kraftVersion}, but the voters are missing`)
@@ -45,7 +45,7 @@ function checkStaticVoters(
   if (staticVoters.length === 0) {
     if (!knowsNoOtherController(options)) return
     throw new NotFormattedError(
-      `${dir} names no voters, and controller.quorum.bootstrap.servers names no other controller. Name the other controllers there. Only if this node is the whole cluster, format the directory with --standalone`,
+      `${dir} names no voters, and controller.quorum.bootstrap.servers names no other controller. List the other controllers there. Only if this node is the whole cluster, format the directory with --standalone`,
     )
   }
   const before = quorumState?.version === 0 ? quorumState.currentVoters : []
@@ -70,7 +70,7 @@ function checkOwnVoter({ dir, voters }: StoredLog, options: Omit<QuorumOptions, 
   }
   if (!knowsNoOtherController(options)) return
   throw new NotVoterError(
-    `${dir}: the voters are ${described}, and node ${nodeId} in ${directoryId} is not among them. Name the other controllers in controller.quorum.bootstrap.servers`,
+    `${dir}: the voters are ${described}, and node ${nodeId} in ${directoryId} is not among them. List the other controllers in controller.quorum.bootstrap.servers`,
   )
 }
 

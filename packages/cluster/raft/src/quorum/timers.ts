@@ -171,8 +171,8 @@ function pollLeader(core: Core, leader: Leadership): number {
   const { nowMs, options } = core
   const isAlone = leader.voters.size === 1 && leader.voters.has(options.nodeId)
   const isCutOff = !isAlone && leader.checkQuorumAtMs <= nowMs
-  if (isCutOff) leader.resignReason ??= 'no majority of the voters has fetched in time'
-  if (core.isStopping) leader.resignReason ??= 'the node stops'
+  if (isCutOff) leader.resignReason ??= 'a majority of the voters did not fetch within the timeout'
+  if (core.isStopping) leader.resignReason ??= 'the node is shutting down'
   if (core.isDiskFull && leader.othersCanElect(nowMs, options.timeouts.fetchTimeoutMs)) {
     leader.resignReason ??= 'the disk is full, and another voter can lead'
   }

@@ -36,7 +36,9 @@ function consume(kafka: Kafka): string[] {
 
 const probes = (cluster: SimCluster, id: number) => [cluster.node(id).notHealthy(), cluster.node(id).notReady()]
 const othersOf = (id: number): number[] => IDS.filter((other) => other !== id)
-const HANGS = expect.stringMatching(/^the disk hangs: \w+ of \/kafka\S* takes more than 20000 ms$/) as unknown
+const HANGS = expect.stringMatching(
+  /^the disk is unresponsive: \w+ of \/kafka\S* has taken more than 20000 ms$/,
+) as unknown
 
 describe('a disk that hangs', () => {
   it.for(['the active controller', 'another node'])('on %s: the others take over until it works again', async (who) => {
@@ -123,7 +125,7 @@ describe('a leader without a controller', () => {
       (from, to) => (from === hostOf(1) && far.includes(to)) || (to === hostOf(1) && far.includes(from)),
     )
     await cluster.clock.runFor(20_000)
-    expect(probes(cluster, 1)).toEqual([null, expect.stringMatching(/^no contact to the active controller .*, and /)])
+    expect(probes(cluster, 1)).toEqual([null, expect.stringMatching(/^no contact with the active controller .*, and /)])
     await cluster.clock.drive(cluster.client().producer({ deliveryTimeoutMs: 5000 }).send('orders', { value: 'after' }))
     await cluster.until(() => values.length === 2)
     heal()
@@ -136,7 +138,7 @@ describe('a leader without a controller', () => {
     cluster.pause(4)
     cluster.pause(3)
     await cluster.clock.runFor(30_000)
-    expect(probes(cluster, 1)).toEqual([null, 'no contact to the active controller for more than 9000 ms'])
+    expect(probes(cluster, 1)).toEqual([null, 'no contact with the active controller for more than 9000 ms'])
     await cluster.clock.drive(cluster.client().producer().send('orders', { value: 'without a controller' }))
   })
 
@@ -155,7 +157,7 @@ describe('a leader without a controller', () => {
     cluster.kill(4)
     const heal = cluster.network.partition((from, to) => from !== to)
     await cluster.clock.runFor(20_000)
-    expect(cluster.node(1).notReady()).toMatch(/2 of the other brokers do not respond$/)
+    expect(cluster.node(1).notReady()).toMatch(/2 of the other brokers are not responding$/)
     heal()
     await cluster.clock.drive(cluster.client().producer().send('orders', { value: 'without a controller' }))
   })

@@ -439,7 +439,7 @@ describe('damage', () => {
     await cluster.until(() => cluster.leaderOf('orders') === 1)
     expect(await read(cluster)).toEqual(VALUES)
     await healed(cluster)
-    expect(lines).toContainEqual(expect.stringMatching(/^error a batch on the disk is damaged.*from offset 10 /))
+    expect(lines).toContainEqual(expect.stringMatching(/^error found a corrupt batch on disk.*from offset 10 /))
   })
 
   async function leaveDamagedLeaderAlone(): Promise<SimCluster> {

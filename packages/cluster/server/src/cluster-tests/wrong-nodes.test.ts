@@ -36,7 +36,7 @@ it.for(['broker', 'controller'] as const)('a %s of another cluster', async (role
   const cluster = await startCluster(1)
   await cluster.add(WRONG, role, { clusterId: 'AAAAAAAAQkKCgoKCgoKCgg' })
   expect(await linesOf(cluster)).toEqual([
-    'another controller belongs to another cluster. This node has cluster id AAAAAAAAQkKCgoKCgoKCgg: compare it with meta.properties of the other controllers',
+    'a controller belongs to a different cluster. This node has cluster id AAAAAAAAQkKCgoKCgoKCgg: compare it with meta.properties of the other controllers',
   ])
 })
 
@@ -55,7 +55,7 @@ it('a controller with the node.id of another voter, or with a new disk', async (
   await cluster.add(WRONG, 'controller', { nodeId })
   expect(await linesOf(cluster)).toEqual([
     expect.stringMatching(
-      /^this controller only copies the metadata: node \d votes from directory \S+, and this one is \S+\. If another controller has this node.id, give one of them a new id\./,
+      /^this controller is only an observer: node \d votes from directory \S+, and this one is \S+\. If another controller has this node\.id, give one of them a new id\./,
     ),
   ])
 })
@@ -64,7 +64,7 @@ it('a broker with the node.id of another broker', async () => {
   const cluster = await startCluster(3)
   await cluster.add(WRONG, 'broker', { nodeId: BROKER })
   expect(await linesOf(cluster)).toEqual([
-    'the controller refuses broker 2: DUPLICATE_BROKER_REGISTRATION, because another broker with this node.id is running, or was until a moment ago. Waiting for the end of its session',
+    'the controller rejected broker 2: DUPLICATE_BROKER_REGISTRATION, because another broker with this node.id is running, or was until a moment ago. Waiting for the end of its session',
   ])
 })
 
@@ -78,6 +78,6 @@ it('a broker with the meta.properties of another broker', async () => {
   // Somebody corrects the id of the node, but the directory still has the id of the other one.
   cluster.disk(WRONG).corrupt(META, () => Buffer.from(String(copied).replace('node.id=2', 'node.id=3')))
   expect(await linesOf(cluster)).toEqual([
-    'the controller refuses broker 3: INVALID_REGISTRATION, perhaps because its meta.properties was copied from another broker',
+    'the controller rejected broker 3: INVALID_REGISTRATION, perhaps because its meta.properties was copied from another broker',
   ])
 })

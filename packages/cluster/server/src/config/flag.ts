@@ -3,6 +3,6 @@ import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 /** Reads a boolean `ottla.*` config. Throws ConfigError. */
 export function flagOf({ properties }: Pick<BrokerConfig, 'properties'>, key: string, defaultValue = false): boolean {
   const value = properties.get(key) ?? String(defaultValue)
-  if (value !== 'true' && value !== 'false') throw ConfigError.invalid(key, value, 'choose true or false')
+  if (value !== 'true' && value !== 'false') throw ConfigError.invalid(key, value, 'expected true or false')
   return value === 'true'
 }

@@ -29,10 +29,14 @@ export function metricsPortOf(config: BrokerConfig): MetricsPortSettings | null 
   const text = (key: string): string => config.properties.get(key)?.trim() ?? ''
   const missing = METRICS_PORT_KEYS.filter((key) => text(key) === '')
   if (missing.length === METRICS_PORT_KEYS.length) return null
-  if (missing.length > 0) throw new ConfigError(`the metrics port also needs ${missing.join(' and ')}`)
+  if (missing.length > 0) throw new ConfigError(`the metrics port also requires ${missing.join(' and ')}`)
   const listener = config.listeners.find(({ name }) => name === text(LISTENER_KEY).toUpperCase())
   if (listener?.securityProtocol.endsWith('SSL') !== true) {
-    throw ConfigError.invalid(LISTENER_KEY, text(LISTENER_KEY), 'name a listener of this node with SSL or SASL_SSL')
+    throw ConfigError.invalid(
+      LISTENER_KEY,
+      text(LISTENER_KEY),
+      'expected the name of an SSL or SASL_SSL listener on this node',
+    )
   }
   const { host, port } = bindAddressOf(config, ADDRESS_KEY)!
   return { address: { host: host || '127.0.0.1', port }, listener: listener.name, tokenFile: text(TOKEN_FILE_KEY) }

@@ -29,7 +29,7 @@ it('always requests the openid scope', () => {
 
 it.each([
   ['client.secret', 'hunter2', 'is not a known setting'],
-  ['client.id', '', 'also needs ottla.console.oidc.client.id'],
+  ['client.id', '', 'also requires ottla.console.oidc.client.id'],
   ['issuer', 'http://login.example.com', 'must be an https URL'],
   ['issuer', 'https://a:hunter2@login.example.com', 'without credentials'],
   ['issuer', 'https://login.example.com/.well-known/openid-configuration', 'must end before'],
@@ -41,13 +41,15 @@ it.each([
 })
 
 it('requires a listener that verifies signed tokens', () => {
-  expect(() => parse({}, { 'sasl.enabled.mechanisms': 'PLAIN' })).toThrow('needs a SASL listener with OAUTHBEARER')
+  expect(() => parse({}, { 'sasl.enabled.mechanisms': 'PLAIN' })).toThrow('requires a SASL listener with OAUTHBEARER')
   const handler = 'listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class'
-  expect(() => parse({}, { [handler]: 'OAuthBearerUnsecuredValidatorCallbackHandler' })).toThrow('needs signed tokens')
+  expect(() => parse({}, { [handler]: 'OAuthBearerUnsecuredValidatorCallbackHandler' })).toThrow(
+    'requires signed tokens',
+  )
 })
 
 it('requires an explicit choice of whether tokens may authenticate as local users', () => {
   const key = 'ottla.oauthbearer.deny.local.users'
-  expect(() => parse({}, { [key]: '' })).toThrow(`needs ${key}=true`)
+  expect(() => parse({}, { [key]: '' })).toThrow(`requires ${key}=true`)
   expect(parse({}, { [key]: 'false' })).not.toBeNull()
 })

@@ -42,7 +42,7 @@ export function oidcSettingsOf(
   if (unknown !== undefined) throw new ConfigError(`${unknown} is not a known setting: use one of ${known.join(', ')}`)
   const text = (name: string): string | null => properties.get(prefix + name)?.trim() || null
   const missing = REQUIRED_NAMES.filter((name) => text(name) === null).map((name) => prefix + name)
-  if (missing.length > 0) throw new ConfigError(`single sign-on also needs ${missing.join(' and ')}`)
+  if (missing.length > 0) throw new ConfigError(`single sign-on also requires ${missing.join(' and ')}`)
   const issuer = secureUrl(`${prefix}issuer`, text('issuer')!)
   // Given the discovery document's URL, openid-client would not compare the issuer in it.
   if (issuer.pathname.includes('/.well-known/')) throw new ConfigError(`${prefix}issuer must end before /.well-known/`)
@@ -68,16 +68,16 @@ export function nodeOidcSettingsOf(config: BrokerConfig): OidcSettings | null {
   if (settings === null || !config.isBroker) return null
   const listeners = tokenListenersOf(config).filter((name) => !config.controllerListenerNames.includes(name))
   if (listeners.length === 0) {
-    throw new ConfigError('single sign-on needs a SASL listener with OAUTHBEARER in sasl.enabled.mechanisms')
+    throw new ConfigError('single sign-on requires a SASL listener with OAUTHBEARER in sasl.enabled.mechanisms')
   }
   const unsigned = listeners.find((name) => acceptsUnsignedTokens(config, name))
   if (unsigned !== undefined) {
-    throw new ConfigError(`single sign-on needs signed tokens, but listener ${unsigned} accepts unsigned ones`)
+    throw new ConfigError(`single sign-on requires signed tokens, but listener ${unsigned} accepts unsigned ones`)
   }
   // Neither default is safe: `true` would lock out existing OAuth clients that are super users.
   if (lacksLocalUserPolicy(config)) {
     throw new ConfigError(
-      `single sign-on needs ${DENY_LOCAL_USERS_KEY}=true, so that an account at the identity provider cannot impersonate a super user or a user with a password. Set it to false only if such users authenticate with OAuth`,
+      `single sign-on requires ${DENY_LOCAL_USERS_KEY}=true, so that an account at the identity provider cannot impersonate a super user or a user with a password. Set it to false only if such users authenticate with OAuth`,
     )
   }
   return settings

@@ -68,9 +68,9 @@ it('reports a wrong store at startup, unless the cluster needs the broker for it
   expect(readdirSync(dir, { withFileTypes: true }).filter((one) => one.isFile())).toEqual([])
   writeFileSync(join(dir, 'file'), '')
   const wrong = read({ 'ottla.remote.storage': join(dir, 'file', 'cold') })!
-  await expect(checkStore(world, wrong, false)).rejects.toThrow('the store for tiered storage cannot be used')
+  await expect(checkStore(world, wrong, false)).rejects.toThrow('failed to open the object store for tiered storage')
   await checkStore(world, wrong, true)
-  expect(await logged.promise).toContain('cannot be used')
+  expect(await logged.promise).toContain('failed to open the object store')
 })
 
 it('shows no key of the store to clients', async () => {

@@ -56,7 +56,7 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
   for (const key of ['compression.enabled', 'encryption.enabled']) {
     if (plugin.flag(key) !== true) continue
     throw new ConfigError(
-      `${plugin.prefix}${key}=true: Ottla does not compress or encrypt segments. Let the producers compress and the bucket encrypt, or run this broker with Apache Kafka`,
+      `${plugin.prefix}${key}=true: Ottla does not compress or encrypt segments. Use producer compression and bucket encryption, or run this broker with Apache Kafka`,
     )
   }
   const unknown = plugin.unread().find((key) => !PLUGIN_TUNING_KEYS.test(key))
@@ -151,7 +151,7 @@ class PrefixedProperties {
     const value = this.text(key)?.toLowerCase()
     if (value === undefined) return undefined
     if (value === 'true' || value === 'false') return value === 'true'
-    throw ConfigError.invalid(this.prefix + key, value, 'choose true or false')
+    throw ConfigError.invalid(this.prefix + key, value, 'expected true or false')
   }
 
   unread(): string[] {

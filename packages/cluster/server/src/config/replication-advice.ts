@@ -54,7 +54,7 @@ export function replicationAdvice(config: BrokerConfig, image: MetadataImage): s
       lines.push(`${minIsrKey}=${count}`)
     }
     advice.push(
-      `${neededBy} wait until ${required} brokers run, because ${replicationFactorKey} is ${required}. If the cluster has only ${brokers}, add to server.properties: ${lines.join(' and ')}`,
+      `${neededBy} wait until ${required} brokers are running, because ${replicationFactorKey} is ${required}. If the cluster has only ${brokers}, add to server.properties: ${lines.join(' and ')}`,
     )
   }
   return advice

@@ -122,7 +122,7 @@ export function networksOf(name: string, value = ''): IpNetwork[] {
   return value.split(',').map((one) => {
     const network = parseIpNetwork(one.trim())
     if (network !== null) return network
-    throw ConfigError.invalid(name, value, 'write addresses or networks, such as 127.0.0.1,10.0.0.0/8')
+    throw ConfigError.invalid(name, value, 'expected addresses or networks, such as 127.0.0.1,10.0.0.0/8')
   })
 }
 
@@ -141,7 +141,7 @@ function scrubLimitOf({ properties }: BrokerConfig): number {
 function auditIntervalOf({ properties }: BrokerConfig): number {
   const value = properties.get(AUDIT_INTERVAL_KEY)?.trim() ?? (properties.get('ottla.audit.topic') ? '60000' : '0')
   if (/^(?:0|[1-9]\d{2,7})$/.test(value)) return Number(value)
-  throw ConfigError.invalid(AUDIT_INTERVAL_KEY, value, 'write a number of milliseconds from 100 to 99999999, or 0')
+  throw ConfigError.invalid(AUDIT_INTERVAL_KEY, value, 'expected a number of milliseconds from 100 to 99999999, or 0')
 }
 
 function safeShutdownTimeoutOf({ properties }: BrokerConfig): number {
@@ -159,7 +159,7 @@ function slowDiskThresholdOf({ properties }: BrokerConfig): number {
 function diskTimeoutOf({ properties }: BrokerConfig): number {
   const value = properties.get(DISK_TIMEOUT_KEY)?.trim() ?? '20000'
   if (/^[1-9]\d{3,8}$/.test(value)) return Number(value)
-  throw ConfigError.invalid(DISK_TIMEOUT_KEY, value, 'write a number of milliseconds from 1000 to 999999999')
+  throw ConfigError.invalid(DISK_TIMEOUT_KEY, value, 'expected a number of milliseconds from 1000 to 999999999')
 }
 
 /** Parses the console's limit for searches, in bytes per second. Throws a ConfigError about `name`. */
@@ -167,7 +167,7 @@ export function searchLimitOf(name: string, value = '50000000'): number {
   const trimmed = value.trim()
   if (trimmed === 'unlimited') return Infinity
   if (/^[1-9]\d{0,14}$/.test(trimmed)) return Number(trimmed)
-  throw ConfigError.invalid(name, value, 'write a number of bytes above 0, such as 50000000, or unlimited')
+  throw ConfigError.invalid(name, value, 'expected a positive number of bytes, such as 50000000, or unlimited')
 }
 
 /** Throws ConfigError if the configuration is not supported. */

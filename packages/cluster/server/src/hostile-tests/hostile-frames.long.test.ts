@@ -62,7 +62,7 @@ describe('frames', () => {
     ['a tag beyond the frame', flexible([1, 9, 0xff, 0x7f])],
     ['a varint of six bytes', flexible([0, 0x81, 0x80, 0x80, 0x80, 0x80, 0])],
     ['2^32-2 compact elements', flexible([0, 0xff, 0xff, 0xff, 0xff, 0x0f])],
-    ['null for a string that must not be null', frame(ApiKey.Heartbeat, 0, Buffer.from([0xff, 0xff]))],
+    ['a non-nullable string is null', frame(ApiKey.Heartbeat, 0, Buffer.from([0xff, 0xff]))],
     ['a string of -2', frame(ApiKey.Heartbeat, 0, Buffer.from([0xff, 0xfe]))],
     [
       'a string of 40,000',

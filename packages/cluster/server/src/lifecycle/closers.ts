@@ -26,7 +26,7 @@ export class Closers {
       try {
         await component.close()
       } catch (error) {
-        this.#logger.log('error', 'a component of the node could not be closed', { part: component.name, error })
+        this.#logger.log('error', 'failed to close a node component', { part: component.name, error })
       }
     }
   }

@@ -25,7 +25,7 @@ export class NodeFailure {
   report(error: Error): void {
     if (this.#error !== null) return
     this.#error = error
-    this.#logger.log('error', 'the node cannot go on and has to stop', { error })
+    this.#logger.log('error', 'stopping the node after a fatal error', { error })
     this.#reject(error)
     this.#onFatal(error)
   }

@@ -120,7 +120,7 @@ describe('a failed startup changes nothing', () => {
     const machine = await stopped(9)
     machine.disk.corrupt('/kafka/__cluster_metadata-0/quorum-state', () => Buffer.from('{'))
     const before = snapshotOf(machine)
-    await expect(machine.clock.drive(machine.start())).rejects.toThrow('quorum-state is not JSON')
+    await expect(machine.clock.drive(machine.start())).rejects.toThrow('quorum-state is not valid JSON')
     expect(snapshotOf(machine)).toEqual(before)
   })
 })
@@ -163,6 +163,6 @@ describe('unsupported settings are rejected', () => {
   it('unknown ottla.* keys and invalid values', () => {
     expect(() => check({ 'ottla.durabilty': 'os' })).toThrow('ottla.durabilty is not a known Ottla config')
     expect(() => check({ 'ottla.durability': 'maybe' })).toThrow('fsync, interval, os')
-    expect(() => check({ 'ottla.allow.remote.plaintext': 'yes' })).toThrow('choose true or false')
+    expect(() => check({ 'ottla.allow.remote.plaintext': 'yes' })).toThrow('expected true or false')
   })
 })

@@ -46,7 +46,7 @@ export class BoundPort {
         for (const transport of this.#queued.splice(0)) accept(transport)
         return this.#listener
       },
-      connect: () => Promise.reject(new NetworkError('this network can only listen', 'ENOTSUP')),
+      connect: () => Promise.reject(new NetworkError('this network does not support outgoing connections', 'ENOTSUP')),
     }
   }
 

@@ -32,7 +32,7 @@ export function ownNetwork({ name, hasTls, advertised, direct }: OwnListener, se
   const isOwn = (one: Address): boolean =>
     [advertised, direct].some((other) => one.host === other.host && one.port === other.port)
   return {
-    listen: () => Promise.reject(new NetworkError('a client does not listen', 'EINVAL')),
+    listen: () => Promise.reject(new NetworkError('a client network cannot accept connections', 'EINVAL')),
     connect: (address) => (isOwn(address) ? own.connect(direct) : others.connect(address)),
   }
 }

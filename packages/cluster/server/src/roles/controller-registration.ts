@@ -52,7 +52,7 @@ export function registerController(
     // An error is thrown, for example, if this node cannot authenticate to the active controller.
     const error = await register().catch((reason: unknown) => reason)
     if (error === null || closed) return
-    world.logger.log('warn', 'the controller was not registered; trying again', { retryMs: RETRY_BACKOFF_MS, error })
+    world.logger.log('warn', 'failed to register this controller; retrying', { retryMs: RETRY_BACKOFF_MS, error })
     timer = world.clock.schedule(RETRY_BACKOFF_MS, () => void attempt())
   }
   closers.add('controller registration', () => {

@@ -46,7 +46,7 @@ export async function openController(
     voters: () => voterStatuses(quorum, world.clock.now()),
     onFailure: (term, error) => {
       if (quorum.term !== term) return
-      logger.log('error', 'the controller failed and gives up its term; the next one starts from the metadata log', {
+      logger.log('error', 'the controller failed and is resigning; its successor will reload the metadata log', {
         epoch: quorum.term.epoch,
         error,
       })
@@ -114,7 +114,7 @@ async function loadBootstrapRecords(
       const advice = 'If this node has never run, empty its directories and format them again'
       throw new DamagedMetadataError(`${error.message}. ${advice}`, { cause: error })
     }
-    world.logger.log('warn', 'damaged bootstrap checkpoint ignored; only a new cluster needs it', {
+    world.logger.log('warn', 'ignoring a damaged bootstrap checkpoint; only a new cluster requires it', {
       problem: error.message,
     })
     return []

@@ -6,7 +6,9 @@ import type { NodeMetadata } from './metadata.ts'
 
 /** Describes the oldest overdue disk call, or returns null if the disk is responsive. */
 export function describeHang({ overdue: [call], timeoutMs }: WatchedDisk): string | null {
-  return call === undefined ? null : `the disk hangs: ${call.operation} of ${call.path} takes more than ${timeoutMs} ms`
+  return call === undefined
+    ? null
+    : `the disk is unresponsive: ${call.operation} of ${call.path} has taken more than ${timeoutMs} ms`
 }
 
 /** Logs the start and end of a hang, and resigns the quorum leadership if there are other voters. */
@@ -17,8 +19,8 @@ export function watchForHangs({ options, closers, disk }: NodeContext, { quorum 
     const hang = describeHang(disk)
     const isNew = hang !== null && !wasHanging
     wasHanging = hang !== null
-    if (hang === null) return logger.log('info', 'the disk works again')
-    if (isNew) logger.log('error', `${hang} (ottla.disk.timeout.ms). Other nodes take over if there are any`)
+    if (hang === null) return logger.log('info', 'the disk is responding again')
+    if (isNew) logger.log('error', `${hang} (ottla.disk.timeout.ms). Other nodes will take over, if available`)
     // A re-elected node was able to persist its vote, so it may lead while only another directory hangs.
     const mustResign = isNew || disk.overdue.some(({ path }) => path.includes(METADATA_LOG_DIR))
     if (mustResign && quorum.term !== null && quorum.controllers.size > 1) quorum.resign(quorum.term.epoch)

@@ -72,7 +72,7 @@ async function sourceOptions(
   const brokers = from.split(',')
   if (configFile === undefined) return { brokers }
   const content = await readConfigFile(configFile).catch((error: NodeJS.ErrnoException) => {
-    throw new Error(`${configFile} cannot be read (${error.code}). Each broker needs this file`)
+    throw new Error(`${configFile} cannot be read (${error.code}). Each broker requires this file`)
   })
   // A client can put arbitrary lines into a log segment by producing them.
   if (content.includes('\0')) throw new Error(`${configFile} is not a text file`)
@@ -87,7 +87,7 @@ async function sourceOptions(
   const options = await kafkaOptionsOf(resolved, {
     loginPolicy: loginPolicyOf(configFile, config),
     mskSigner: () => import('@ottla/object-store/msk-signer'),
-    onWarning: (warning) => logger.log('warn', 'a setting has no effect', { configFile, warning }),
+    onWarning: (warning) => logger.log('warn', "a mirror's client setting has no effect", { configFile, warning }),
   }).catch((error: Error) => {
     throw new Error(redactResolvedValues(error.message, properties, resolved))
   })

@@ -93,8 +93,8 @@ export class NodeCluster {
       await this.#waitForChange(Math.max(0, nextLogMs - this.#clock.monotonic()))
       if (this.#clock.monotonic() < nextLogMs) continue
       nextLogMs = this.#clock.monotonic() + PROGRESS_LOG_INTERVAL_MS
-      if (endOffset > 0) this.#logger.log('info', 'still loading the metadata of the cluster', { endOffset })
-      else this.#logger.log('warn', 'no controller is active yet; a majority of the controllers must run')
+      if (endOffset > 0) this.#logger.log('info', 'still loading the cluster metadata', { endOffset })
+      else this.#logger.log('warn', 'no controller is active yet; a majority of the controllers must be running')
     }
   }
 

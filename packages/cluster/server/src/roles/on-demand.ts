@@ -66,7 +66,7 @@ export class OnDemand<T extends Component> implements MetadataPublisher {
 
   onMetadataUpdate(): void {
     void this.current().catch((error: unknown) =>
-      this.#broker.logger.log('error', 'a component of the broker has failed', { part: this.name, error }),
+      this.#broker.logger.log('error', 'a broker component failed', { part: this.name, error }),
     )
   }
 

@@ -51,7 +51,7 @@ export function authorizerOf(config: BrokerConfig, image: () => MetadataImage, l
       if (warned.size >= MAX_PATTERN_WARNINGS || warned.has(key)) return
       warned.add(key)
       const message =
-        'wildcard and prefixed ACLs do not apply to this control resource: add a literal ACL if the principal needs it'
+        'wildcard and prefixed ACLs do not apply to this control resource: add a literal ACL if the principal requires it'
       logger?.log('warn', message, { principal, operation, resourceType: kind, name })
     },
   })

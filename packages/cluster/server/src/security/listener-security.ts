@@ -82,7 +82,7 @@ export function authenticationOf(
   const text = String(config.ofListener(name, 'ssl.principal.mapping.rules'))
   const rules = parsePrincipalRules(text)
   if (rules === null) {
-    throw ConfigError.invalid('ssl.principal.mapping.rules', text, 'write DEFAULT or RULE:PATTERN/REPLACEMENT/')
+    throw ConfigError.invalid('ssl.principal.mapping.rules', text, 'expected DEFAULT or RULE:PATTERN/REPLACEMENT/')
   }
   return {
     principalOf: ({ peerSubject }) => {

@@ -77,10 +77,10 @@ function tlsNetwork(
         // Liveness probes from other nodes disconnect without a handshake.
         if ((error as NodeJS.ErrnoException).code === 'ECONNRESET' || clock.monotonic() < quietUntilMs) return
         quietUntilMs = clock.monotonic() + HANDSHAKE_LOG_INTERVAL_MS
-        logger.log('warn', 'a client could not make a TLS connection', { listener, client, error: error.message })
+        logger.log('warn', "a client's TLS handshake failed", { listener, client, error: error.message })
       },
     },
-    onAcceptError: (error) => logger.log('warn', 'a connection was not accepted', { listener, error: error.message }),
+    onAcceptError: (error) => logger.log('warn', 'failed to accept a connection', { listener, error: error.message }),
   })
 }
 

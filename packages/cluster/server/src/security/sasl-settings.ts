@@ -100,7 +100,7 @@ export function peerAuthenticator(
   const password = options?.get('password')
   if (username === undefined || password === undefined) {
     throw new ConfigError(
-      `listener ${listener}: this node needs a user to authenticate to other nodes: set ${jaasKey(listener, name)} with username="..." and password="..."`,
+      `listener ${listener}: this node requires a user to authenticate to other nodes: set ${jaasKey(listener, name)} with username="..." and password="..."`,
     )
   }
   const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'
@@ -162,7 +162,7 @@ export function jaasOf(config: BrokerConfig, listener: string, mechanism: string
   if (text === undefined) return null
   const options = parseJaas(text)
   // The message must not contain the value, because it has passwords.
-  if (options === null) throw new ConfigError(`${key}: write MODULE required NAME="VALUE" ...;`)
+  if (options === null) throw new ConfigError(`${key}: expected MODULE required NAME="VALUE" ...;`)
   return options
 }
 
@@ -177,6 +177,6 @@ function unsupportedMechanismError(
   supported: readonly string[],
 ): ConfigError {
   return new ConfigError(
-    `listener ${listener}: ${key} has ${mechanism}, which is not served yet: choose from ${supported.join(', ')}`,
+    `listener ${listener}: ${key} contains ${mechanism}, which is not supported: choose from ${supported.join(', ')}`,
   )
 }

@@ -162,7 +162,7 @@ describe('a listener with SASL', () => {
     const world = nodeWorld()
     let connections = 0
     const network: Network = {
-      listen: () => Promise.reject(new Error('a client does not listen')),
+      listen: () => Promise.reject(new Error('a client network cannot accept connections')),
       connect: (address) => {
         connections++
         return world.network.connect(address)
@@ -185,11 +185,11 @@ describe('a listener with SASL', () => {
   })
 
   it.each([
-    [{ 'sasl.enabled.mechanisms': 'GSSAPI' }, 'GSSAPI, which is not served yet: choose from PLAIN'],
-    [{ 'sasl.mechanism.inter.broker.protocol': 'GSSAPI' }, 'sasl.mechanism.inter.broker.protocol has GSSAPI'],
+    [{ 'sasl.enabled.mechanisms': 'GSSAPI' }, 'GSSAPI, which is not supported: choose from PLAIN'],
+    [{ 'sasl.mechanism.inter.broker.protocol': 'GSSAPI' }, 'sasl.mechanism.inter.broker.protocol contains GSSAPI'],
     [{ [PLAIN_KEY]: `${PLAIN} username="a" password="secret";` }, 'PLAIN has no users'],
-    [{ [PLAIN_KEY]: `${PLAIN} user_a="secret";` }, 'needs a user to authenticate to other nodes'],
-    [{ [PLAIN_KEY]: `${PLAIN} user_a="secret"` }, `${PLAIN_KEY}: write MODULE required NAME="VALUE" ...;`],
+    [{ [PLAIN_KEY]: `${PLAIN} user_a="secret";` }, 'requires a user to authenticate to other nodes'],
+    [{ [PLAIN_KEY]: `${PLAIN} user_a="secret"` }, `${PLAIN_KEY}: expected MODULE required NAME="VALUE" ...;`],
   ])('does not start with invalid settings (%#)', async (config, text) => {
     const failure = await start(config).then(String, (error: Error) => error.message)
     expect(failure).toContain(text)

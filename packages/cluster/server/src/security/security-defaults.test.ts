@@ -47,9 +47,9 @@ it('S2: controllers serve no clients, and brokers take no part in the quorum', (
 
 it.each([
   ['S1', configOf('PLAINTEXT', '', REMOTE), 'other machines can use CLIENTS without authentication'],
-  ['S3', configOf('SASL_SSL', '', { ...WITH_USERS, 'authorizer.class.name': '' }), 'may do everything'],
-  ['S4', configOf('SASL_SSL', '', { ...WITH_USERS, 'allow.everyone.if.no.acl.found': 'true' }), 'that no ACL names'],
-  ['S23', configOf('SASL_PLAINTEXT', '', WITH_USERS), 'listener CLIENTS has PLAIN without TLS'],
+  ['S3', configOf('SASL_SSL', '', { ...WITH_USERS, 'authorizer.class.name': '' }), 'has full access'],
+  ['S4', configOf('SASL_SSL', '', { ...WITH_USERS, 'allow.everyone.if.no.acl.found': 'true' }), 'that have no ACLs'],
+  ['S23', configOf('SASL_PLAINTEXT', '', WITH_USERS), 'listener CLIENTS uses PLAIN without TLS'],
 ])('%s: an insecure setting causes one warning', (_, config, text) => {
   expect(securityWarnings(config)).toEqual([expect.stringContaining(text)])
 })

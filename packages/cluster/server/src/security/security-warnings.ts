@@ -23,12 +23,12 @@ export function securityWarnings(config: BrokerConfig): string[] {
   }
   if (!config.hasAuthorizer && config.listeners.some((listener) => requiresAuthentication(config, listener))) {
     warnings.push(
-      'every user who logs in may do everything: set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users',
+      'every authenticated user has full access: set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users',
     )
   }
   if (config.hasAuthorizer && authorizerSettings(config).allowsWithoutAcl) {
     warnings.push(
-      'everybody may use topics and groups that no ACL names: add ACLs, and remove allow.everyone.if.no.acl.found=true',
+      'all users can access topics and groups that have no ACLs: add ACLs, and remove allow.everyone.if.no.acl.found=true',
     )
   }
   if (config.hasAuthorizer && authorizerSettings(config).controlResources === null) {
@@ -47,7 +47,7 @@ export function securityWarnings(config: BrokerConfig): string[] {
     const mechanisms = CLEARTEXT_MECHANISMS.filter((one) => enabled.includes(one)).join(' and ')
     if (mechanisms === '') continue
     warnings.push(
-      `listener ${name} has ${mechanisms} without TLS, so others on the network can read the secrets: use SASL_SSL`,
+      `listener ${name} uses ${mechanisms} without TLS, so others on the network can read the secrets: use SASL_SSL`,
     )
   }
   return warnings

@@ -25,9 +25,9 @@ export function signedTokens(rules: TokenRules, clock: Clock, logger: Logger): T
       })
       const user = payload[userClaim]
       if (typeof user === 'string' && user.trim() !== '') return { user, expiresAtMs: payload.exp! * 1000 }
-      logger.log('warn', 'a token was refused', { why: `its field ${userClaim} has no name` })
+      logger.log('warn', 'rejected an OAuth token', { why: `its ${userClaim} claim contains no principal name` })
     } catch (error) {
-      logger.log('warn', 'a token was refused', {
+      logger.log('warn', 'rejected an OAuth token', {
         why: hidePasswords((error as Error).message),
         keys: hidePasswords(rules.keysUrl.href),
       })

@@ -34,7 +34,7 @@ export function tokenCheckOf(
     const checked = await validate(token)
     const why = checked && reasonToDeny(checked.user)
     if (why === null) return checked
-    world.logger.log('warn', 'a token was refused', { why })
+    world.logger.log('warn', 'rejected an OAuth token', { why })
     return null
   }
 }
@@ -72,7 +72,7 @@ function validatorOf(config: BrokerConfig, listener: string, { clock, logger, se
   }
   const handler = classOf(textOf(HANDLER_KEY))
   if (handler === UNSIGNED_HANDLER) {
-    logger.log('warn', 'anybody can authenticate as every user, because tokens need no signature', {
+    logger.log('warn', 'unsigned tokens are accepted, so anyone can authenticate as any user', {
       listener,
       [HANDLER_KEY]: UNSIGNED_HANDLER,
     })
@@ -82,7 +82,7 @@ function validatorOf(config: BrokerConfig, listener: string, { clock, logger, se
   const url = textOf(URL_KEY)
   if (url === null) {
     throw new ConfigError(
-      `listener ${listener}: OAUTHBEARER needs the keys that verify tokens: set ${URL_KEY} to their address at your identity provider`,
+      `listener ${listener}: OAUTHBEARER requires verification keys: set ${URL_KEY} to your identity provider's JWKS URL`,
     )
   }
   if (!URL.canParse(url) || !/^(https?|file):/i.test(url)) {

@@ -72,7 +72,7 @@ export class NodeUsers {
     const mutex = isRenewal ? this.#renewalMutex : this.#passwordMutex
     const found = await mutex.runExclusive(() => this.#verifyPassword(username, password))
     if ('principal' in found) return found
-    this.#audit?.loginFailed('HTTP', found.exists ? username : null, clientHost, 'the name or the password is wrong')
+    this.#audit?.loginFailed('HTTP', found.exists ? username : null, clientHost, 'invalid username or password')
     return null
   }
 

@@ -39,7 +39,7 @@ export async function openStore(world: NodeWorld, { url, options }: RemoteStorag
 export async function checkStore(world: NodeWorld, remote: RemoteStorage, isInUse: boolean): Promise<void> {
   if (remote.url === null) return
   const problemOf = (error: unknown): string =>
-    `the store for tiered storage cannot be used: ${(error as Error).message}`
+    `failed to open the object store for tiered storage: ${(error as Error).message}`
   const store = await openStore(world, remote).catch((error: unknown) => {
     throw new ConfigError(problemOf(error))
   })

@@ -73,7 +73,7 @@ export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean>
   const isKnownBroker = !config.isController && clusterId !== undefined
   if (!isKnownBroker && !isOnlyController(config, endpoints)) {
     throw new StorageError(
-      `${directoriesOf(config).join(', ')}: not formatted, and this node is not alone in its cluster. All nodes need the same cluster id: run ${formatCommand(config)}`,
+      `${directoriesOf(config).join(', ')}: not formatted, and this node is part of a multi-node cluster. All nodes need the same cluster id: run ${formatCommand(config)}`,
     )
   }
   await formatStorage({

@@ -10,7 +10,7 @@ const TIERING = { 'remote.log.storage.system.enable': 'true' }
 
 it('rejects a broker whose properties ask for tiered storage without a store, before it writes a file', async () => {
   const machine = new SimMachine(1)
-  await expect(machine.clock.drive(machine.start(TIERING))).rejects.toThrow('needs a store')
+  await expect(machine.clock.drive(machine.start(TIERING))).rejects.toThrow('requires a store')
   expect(machine.disk.paths()).toEqual([])
 })
 

@@ -79,7 +79,7 @@ export class SummaryThreads implements RecordSummarizer {
       job.done(summary)
     })
     worker.on('error', (error) =>
-      this.#logger.log('warn', 'a thread for compressed batches has failed; the broker reads its batches itself', {
+      this.#logger.log('warn', 'a decompression thread failed; falling back to the main thread', {
         error,
       }),
     )

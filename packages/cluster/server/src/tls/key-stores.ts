@@ -44,7 +44,7 @@ export function readStores(
   if (expiry !== undefined && expiry.getTime() < nowMs) {
     const location = textOf(config, listener, 'ssl.keystore.location') ?? inline
     throw new ConfigError(
-      `listener ${listener}: the certificate in ${location} has expired at ${expiry.toISOString()}, so no client would accept it: replace it with a new one`,
+      `listener ${listener}: the certificate in ${location} expired at ${expiry.toISOString()}, so no client would accept it: replace it with a new one`,
     )
   }
   return context

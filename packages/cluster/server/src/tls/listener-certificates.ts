@@ -93,9 +93,12 @@ export class ListenerCertificates {
       this.#contextOptions = this.#read(this.#config)
       this.#appliedOverridesJson = this.#overridesJson
       const files = storeFiles(this.#config, listener).join(',')
-      this.#logger.log('info', 'new certificates are in use', { listener, files })
+      this.#logger.log('info', 'loaded new TLS certificates', { listener, files })
     } catch (error) {
-      this.#logger.log('error', 'the new certificates cannot be used; the old ones stay in use', { listener, error })
+      this.#logger.log('error', 'failed to load the new TLS certificates; keeping the previous ones', {
+        listener,
+        error,
+      })
     }
   }
 

@@ -89,9 +89,9 @@ describe('a listener with SSL', () => {
   it('S24: requests client certificates', async () => {
     const node = await start({ ...TLS, 'ssl.client.auth': 'required' })
     await sends(node, { ca, cert: alice, key: alice })
-    await expect(sends(node, { ca })).rejects.toThrow(/wants a client certificate.*`tls.cert`|ECONNRESET/)
+    await expect(sends(node, { ca })).rejects.toThrow(/peer requires a client certificate.*`tls.cert`|ECONNRESET/)
     const older = await start({ ...TLS, 'ssl.client.auth': 'required', 'ssl.enabled.protocols': 'TLSv1.2' })
-    await expect(sends(older, { ca })).rejects.toThrow(/may want a client certificate.*`tls.cert`|ECONNRESET/)
+    await expect(sends(older, { ca })).rejects.toThrow(/may require a client certificate.*`tls.cert`|ECONNRESET/)
   })
 
   it('S24: rejects clients whose certificate fits no mapping rule', async () => {
@@ -157,10 +157,10 @@ describe('a listener with SSL', () => {
       { 'ssl.keystore.location': certificate('node.jks'), 'ssl.keystore.password': 'secret' },
       'check ssl.keystore.password and ssl.key.password',
     ],
-    [{ 'ssl.keystore.location': certificate('expired.pem') }, 'expired.pem has expired at 20'],
+    [{ 'ssl.keystore.location': certificate('expired.pem') }, 'expired.pem expired at 20'],
     [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.1' }, 'choose from TLSv1.2, TLSv1.3'],
     [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not support this cipher suite'],
-    [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'write DEFAULT or RULE:PATTERN/REPLACEMENT/'],
+    [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'expected DEFAULT or RULE:PATTERN/REPLACEMENT/'],
   ])('does not start with invalid settings (%#)', async (config, text) => {
     await expect(start(config)).rejects.toThrow(text)
   })
@@ -179,7 +179,7 @@ describe('dynamic configs', () => {
       ['keystore', '/no/such.pem', 'ENOENT'],
       ['keystore', tmpdir(), 'not a regular file'],
       ['keystore', certificate('README.md'), 'needs a private key'],
-      ['keystore', certificate('expired.pem'), 'has expired'],
+      ['keystore', certificate('expired.pem'), 'expired at'],
       ['keystore', certificate('alice.pem'), 'ssl.allow.dn.changes'],
       ['truststore', certificate('other-ca.pem'), 'nodes would refuse each other'],
     ] as const) {

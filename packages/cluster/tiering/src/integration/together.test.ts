@@ -72,7 +72,7 @@ it('a backup fails at a missing object, and says where to look', async () => {
   t.bucket.objects.delete(t.keys()[1]!)
   await expect(
     t.run(createBackup(t.kafka, new SimBucket().connect(t.cluster.clock), t.kafka.engine.world)),
-  ).rejects.toThrow('partition history-0 has damaged or missing records at offset 3. The log of its leader')
+  ).rejects.toThrow('partition history-0 has damaged or missing records at offset 3. The leader')
 })
 
 it('a share group gets remote records', async () => {
@@ -90,14 +90,14 @@ it('a share group gets remote records', async () => {
 it('the metadata topic cannot be deleted, compacted or get partitions while a topic needs it', async () => {
   const t = await TieredCluster.start()
   await t.write(1)
-  await expect(t.run(t.admin.topics.delete('__remote_log_metadata'))).rejects.toThrow('while a topic has tiered')
+  await expect(t.run(t.admin.topics.delete('__remote_log_metadata'))).rejects.toThrow('while any topic uses tiered')
   await expect(t.run(t.admin.topics.addPartitions('__remote_log_metadata', 9))).rejects.toThrow(
-    'while a topic has tiered',
+    'while any topic uses tiered',
   )
   const compact = { set: { 'cleanup.policy': 'compact,delete' } }
   await expect(
     t.run(t.admin.configs.change({ type: 'topic', name: '__remote_log_metadata' }, compact)),
-  ).rejects.toThrow('needs cleanup.policy=delete')
+  ).rejects.toThrow('requires cleanup.policy=delete')
   await t.run(t.admin.topics.delete(AT.topic))
   await t.run(t.admin.topics.delete('__remote_log_metadata'))
   await t.create([1])

@@ -147,7 +147,7 @@ export class MetadataTopic {
     check()
     await settledWithin(this.#broker.clock, WRITE_TIMEOUT_MS, promise)
     this.#waiters.delete(check)
-    if (!test()) throw new Error(`this broker cannot read the newest records of ${METADATA_TOPIC}`)
+    if (!test()) throw new Error(`this broker cannot read the latest records of ${METADATA_TOPIC}`)
   }
 
   close(): void {

@@ -313,7 +313,7 @@ export class RemoteReplicaLog implements RemoteLog {
     if (broker.clock.monotonic() >= this.#nextLogAtMs) {
       this.#nextLogAtMs = broker.clock.monotonic() + LOG_INTERVAL_MS
       const fields = { partition: `${topic}-${index}`, problem: failure.message }
-      logger.log(isLost ? 'error' : 'warn', 'records cannot be read from the object store', fields)
+      logger.log(isLost ? 'error' : 'warn', 'failed to read records from the object store', fields)
     }
     return failure
   }

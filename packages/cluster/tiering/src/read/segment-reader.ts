@@ -138,7 +138,7 @@ export class SegmentReader {
     }
     if (first > this.#context.settings.cacheBytes / 2) {
       throw new BadObjectError(
-        `a batch has ${first} bytes. Set ottla.remote.cache.bytes to at least four times as many`,
+        `a batch of ${first} bytes exceeds the download cache. Set ottla.remote.cache.bytes to at least four times that size`,
       )
     }
     if (first > bytes.length) bytes = yield* this.#readBytes(position, first)

@@ -41,7 +41,9 @@ export function keyOf(segment: RemoteSegment, keyPrefix: string): string {
   const custom = customStrings(segment.customMetadata)
   const key = custom.get(TAG.KEY) ?? folderOf(segment.partition) + name
   // Otherwise a forged record could name the objects of another segment.
-  if (!key.endsWith(`-${topicId}/${index}/${name}`)) throw new BadObjectError(`${key} is not the key of ${name}`)
+  if (!key.endsWith(`-${topicId}/${index}/${name}`)) {
+    throw new BadObjectError(`object key ${key} does not belong to ${name}`)
+  }
   return (custom.get(TAG.PREFIX) ?? keyPrefix) + key
 }
 
@@ -52,7 +54,7 @@ function customStrings(bytes: Buffer | null): Map<number, string> {
   const at = { position: 0 }
   const next = (): number => {
     const value = readUnsignedVarint(bytes, at, bytes.length)
-    if (!(value >= 0)) throw new BadObjectError("the custom metadata of a segment is not that of Aiven's plug-in")
+    if (!(value >= 0)) throw new BadObjectError("a segment's custom metadata is not in the format of Aiven's plug-in")
     return value
   }
   for (let fields = next(); fields > 0; fields--) {
@@ -147,9 +149,9 @@ function parseJson(bytes: Buffer): ManifestJson {
   try {
     json = JSON.parse(bytes.toString('utf8')) as ManifestJson | null
   } catch {
-    throw new BadObjectError('the manifest is not JSON')
+    throw new BadObjectError('the manifest is not valid JSON')
   }
-  if (json?.version !== '1') throw new BadObjectError('the manifest does not have version 1')
+  if (json?.version !== '1') throw new BadObjectError('unsupported manifest version: expected 1')
   return json
 }
 
@@ -191,7 +193,7 @@ export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
     throw new BadObjectError("Aiven's plug-in has compressed or encrypted the segment. Only Apache Kafka can read it")
   }
   if (json.chunkIndex?.originalFileSize !== segment.size) {
-    throw new BadObjectError('the manifest has another size than the segment')
+    throw new BadObjectError('the size in the manifest does not match the segment')
   }
   const rangeOf = (name: IndexName): ByteRange | null => {
     const entry = json.segmentIndexes?.[name]
@@ -203,7 +205,7 @@ export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
       !isNonNegativeInteger(entry.size) ||
       entry.size > MAX_INDEX_BYTES
     ) {
-      throw new BadObjectError(`the manifest has no valid place for the index ${name}`)
+      throw new BadObjectError(`the manifest has no valid location for the index ${name}`)
     }
     return { position: entry.position, length: entry.size }
   }

@@ -104,7 +104,7 @@ export class SegmentStore {
     if (!hasChecksums(manifest)) return range.length === 0 ? Buffer.alloc(0) : await this.#store.get(key, range)
     const withChecksum = { position: range.position - CHECKSUM_BYTES, length: range.length + CHECKSUM_BYTES }
     const index = verifyIndex(await this.#store.get(key, withChecksum))
-    if (index === null) throw new BadObjectError(`the ${name} index in ${key} has a wrong checksum`)
+    if (index === null) throw new BadObjectError(`checksum mismatch in the ${name} index of ${key}`)
     return index
   }
 

@@ -50,7 +50,7 @@ it('resolves the gaps and overlaps of daylight saving time', () => {
   expect(berlin.fromLocal(twice)).toBe(Date.parse('2026-10-25T00:30Z'))
   expect(berlin.fromLocal(twice, 'later')).toBe(Date.parse('2026-10-25T01:30Z'))
   expect(berlin.fromLocal(Date.parse('2026-03-29T02:30Z'), 'later')).toBe(Date.parse('2026-03-29T01:30Z'))
-  expect(() => TimeZone.of('Europe/Nowhere')).toThrow('no time zone')
+  expect(() => TimeZone.of('Europe/Nowhere')).toThrow('unknown time zone')
 })
 
 it.each([

@@ -30,7 +30,7 @@ export class TimeZone {
           parseOffset(timeZone) ?? new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }),
         )
       } catch {
-        throw new RangeError(`there is no time zone '${name}'. Write for example 'UTC', 'Europe/Berlin' or '+02:00'`)
+        throw new RangeError(`unknown time zone '${name}'. Examples: 'UTC', 'Europe/Berlin', '+02:00'`)
       }
     })
   }

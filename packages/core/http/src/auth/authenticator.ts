@@ -157,19 +157,19 @@ export class Authenticator<U extends User> {
 }
 
 function rejectCrossSite(request: IncomingMessage): void {
-  if (isCrossSite(request)) throw new HttpError(403, 'Another website has sent this request', 'OTHER_SITE')
+  if (isCrossSite(request)) throw new HttpError(403, 'Cross-origin request rejected', 'OTHER_SITE')
 }
 
 export function tooManyLogins(): HttpError {
-  const error = new HttpError(429, 'Too many logins have failed. Try again in a minute', 'TOO_MANY_LOGINS')
+  const error = new HttpError(429, 'Too many failed logins. Try again in a minute', 'TOO_MANY_LOGINS')
   error.headers['retry-after'] = '60'
   return error
 }
 
 function unauthorized(credentials: Credentials | null): HttpError {
   if (credentials === null) {
-    return new HttpError(401, 'Log in with the name and password of a Kafka client', 'LOGIN_REQUIRED')
+    return new HttpError(401, 'Log in with a Kafka username and password', 'LOGIN_REQUIRED')
   }
-  if ('bearer' in credentials) return new HttpError(401, 'The bearer token is not accepted', 'LOGIN_REQUIRED')
-  return new HttpError(401, 'The name or the password is wrong', 'WRONG_PASSWORD')
+  if ('bearer' in credentials) return new HttpError(401, 'The bearer token was rejected', 'LOGIN_REQUIRED')
+  return new HttpError(401, 'Invalid username or password', 'WRONG_PASSWORD')
 }

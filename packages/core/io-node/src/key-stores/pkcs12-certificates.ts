@@ -52,7 +52,7 @@ function certificatesOf({ content }: DerValue, password: string, budget: Budget)
 
 /** `info` is an EncryptedContentInfo. */
 function decrypt(info: Buffer, password: string, budget: Budget): Buffer {
-  if (hex(info, 1, 0) !== PBES2) throw new RangeError('the encryption is too old')
+  if (hex(info, 1, 0) !== PBES2) throw new RangeError('the key store uses an obsolete encryption algorithm')
   const derivation = derValues(derContent(info, 1, 1, 0, 1))
   const salt = derivation[0]!.content
   const iterations = Number.parseInt(derivation[1]!.content.toString('hex'), 16)

@@ -103,7 +103,7 @@ function childOptions() {
 }
 
 function failureOf(wasKilled: boolean): string {
-  return JSON.stringify({ error: wasKilled ? TOO_EXPENSIVE : 'the child process that checks keys has failed' })
+  return JSON.stringify({ error: wasKilled ? TOO_EXPENSIVE : 'the child process that checks keys failed' })
 }
 
 function applyResult<T>(material: T, input: string, output: string, maxCpuMs = MAX_CPU_PER_USE_MS): T {

@@ -49,7 +49,8 @@ export function authenticatorOf(options: SaslOptions, world: SaslWorld): Authent
 function authenticationError(errorCode: number, errorMessage: string | null, request: string, address: string): Error {
   const { name, text } = errorInfo(errorCode)
   const reason = (errorMessage || text).replace(/\.$/, '')
-  const advice = errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED ? ' Check user name, password and mechanism.' : ''
+  const advice =
+    errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED ? ' Check the username, password and mechanism.' : ''
   const message = `${request} at ${address} failed: ${reason} (${name}).${advice}`
   return new AuthenticationError(errorCode, message, { request, address })
 }
@@ -66,11 +67,11 @@ async function handshake(connection: PeerConnection, mechanism: string, address:
   if (errorCode === ErrorCode.NONE) return
   const advice =
     mechanisms.length === 0
-      ? 'It offers no SASL here. Connect without SASL'
+      ? 'This listener does not use SASL. Connect without SASL'
       : `It offers ${mechanisms.join(', ')}. Set \`sasl.mechanism\` to one of these`
   throw new AuthenticationError(
     ErrorCode.UNSUPPORTED_SASL_MECHANISM,
-    `the broker at ${address} refuses SASL ${mechanism}. ${advice}, or use another port.`,
+    `the broker at ${address} rejected SASL ${mechanism}. ${advice}, or use another port.`,
     { address, request: 'SaslHandshake' },
   )
 }

@@ -38,7 +38,7 @@ describe('SCRAM', () => {
 
   it('refuses a server with a wrong nonce or too few iterations', async () => {
     const scram = new ScramExchange(nodeCryptography, 'sha256', 'u', 'p', 'abc')
-    await expect(scram.final('r=xyz,s=AAAA,i=4096')).rejects.toThrow('did not respond')
+    await expect(scram.final('r=xyz,s=AAAA,i=4096')).rejects.toThrow('its response does not match the request')
     await expect(scram.final('r=abcd,s=AAAA,i=1')).rejects.toThrow('iterations')
   })
 })

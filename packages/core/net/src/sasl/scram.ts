@@ -38,11 +38,11 @@ export class ScramExchange {
     const salt = values.get('s')
     const iterations = Number(values.get('i'))
     if (!nonce.startsWith(this.#nonce) || nonce === this.#nonce || salt === undefined) {
-      throw untrustedServerError('it did not respond to what was sent')
+      throw untrustedServerError('its response does not match the request')
     }
     if (!(iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS)) {
       throw untrustedServerError(
-        `it asks for ${values.get('i')} iterations, and ${MIN_ITERATIONS} to ${MAX_ITERATIONS} are sound`,
+        `it requests ${values.get('i')} iterations, outside the accepted range of ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`,
       )
     }
     const cryptography = this.#cryptography
@@ -70,7 +70,7 @@ export class ScramExchange {
   verify(serverFinal: string): void {
     const values = parseAttributes(serverFinal)
     const error = values.get('e')
-    if (error !== undefined) throw untrustedServerError(`it says "${error}"`)
+    if (error !== undefined) throw untrustedServerError(`it returned the error "${error}"`)
     if (values.get('v') !== this.#serverSignature?.toString('base64')) {
       throw untrustedServerError('it does not know the password')
     }
@@ -86,5 +86,8 @@ function parseAttributes(message: string): Map<string, string> {
 }
 
 function untrustedServerError(reason: string): AuthenticationError {
-  return new AuthenticationError(ErrorCode.SASL_AUTHENTICATION_FAILED, `the broker did not prove who it is: ${reason}.`)
+  return new AuthenticationError(
+    ErrorCode.SASL_AUTHENTICATION_FAILED,
+    `the broker failed to prove its identity: ${reason}.`,
+  )
 }

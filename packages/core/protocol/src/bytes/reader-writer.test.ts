@@ -162,26 +162,28 @@ describe('reader', () => {
   })
 
   it('refuses a count that is too high for the remaining bytes before it allocates memory', () => {
-    expect(() => decodeMessage(MetadataRequestType, Buffer.from('7fffffff', 'hex'), 1)).toThrow(/array of 2147483647/)
-    expect(() => hex('ffffffff0f').compactCount(0)).toThrow(/array of 4294967294/)
+    expect(() => decodeMessage(MetadataRequestType, Buffer.from('7fffffff', 'hex'), 1)).toThrow(
+      /invalid array length 2147483647/,
+    )
+    expect(() => hex('ffffffff0f').compactCount(0)).toThrow(/invalid array length 4294967294/)
     expect(() => new Reader(Buffer.alloc(8, 0)).count(1)).not.toThrow()
-    expect(() => hex('0000000401020304').count(2)).toThrow(/4 elements in 4 bytes/)
+    expect(() => hex('0000000401020304').count(2)).toThrow(/4 elements cannot fit in 4 bytes/)
     expect(() => hex('ffffffffff').uvarint()).toThrow(ProtocolError)
   })
 
   it('refuses too many or too long tagged fields', () => {
-    expect(() => hex('914e').tagCount()).toThrow(/10001 tagged fields/)
+    expect(() => hex('914e').tagCount()).toThrow(/too many tagged fields: 10001/)
     expect(() => hex('0200').tagCount()).toThrow(/in 1 bytes/)
   })
 
   it('refuses a message that would take too much memory for its size', () => {
     const topics = Buffer.concat([Buffer.from([0x89, 0x27]), Buffer.alloc(2 * 5000, '0100', 'hex')])
-    expect(() => read(topics, 0)).toThrow(/more memory/)
+    expect(() => read(topics, 0)).toThrow(/exceeds the memory/)
     expect(read(topics, 1_000_000).topics?.length).toBe(5000)
     const section = Buffer.alloc(2 + 600)
     section.set([0xac, 0x02])
     const body = Buffer.concat([encodeMessage(VoteRequestType, createVoteRequest(), 0).subarray(0, -1), section])
-    expect(() => VoteRequestType.read(new Reader(body, 0, body.length, 0), 0)).toThrow(/more memory/)
+    expect(() => VoteRequestType.read(new Reader(body, 0, body.length, 0), 0)).toThrow(/exceeds the memory/)
     expect(decodeMessage(VoteRequestType, body, 0).unknownTags?.length).toBe(300)
   })
 
@@ -200,8 +202,8 @@ describe('reader', () => {
   it('refuses a known tagged field with a wrong size', () => {
     const named = (text: string) => decodeMessage(BeginTransactionRecordType, Buffer.from(text, 'hex'), 0).name
     expect(named('0100020261')).toBe('a')
-    expect(() => named('010003026100')).toThrow(/wrong size/)
-    expect(() => named('0100010261')).toThrow(/wrong size/)
+    expect(() => named('010003026100')).toThrow(/does not match its declared size/)
+    expect(() => named('0100010261')).toThrow(/does not match its declared size/)
   })
 
   it('keeps unknown tagged fields and writes them back', () => {

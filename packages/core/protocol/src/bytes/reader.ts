@@ -133,12 +133,12 @@ export class Reader {
       value |= (byte & 0x7f) << shift
       if (byte < 0x80) return value >>> 0
     }
-    throw new ProtocolError('uvarint of more than 5 bytes')
+    throw new ProtocolError('unsigned varint exceeds 5 bytes')
   }
 
   string(): string {
     const length = this.int16()
-    if (length < 0) throw new ProtocolError('null for a string that must not be null')
+    if (length < 0) throw new ProtocolError('a non-nullable string is null')
     return this.#readUtf8(length)
   }
 
@@ -149,7 +149,7 @@ export class Reader {
 
   compactString(): string {
     const length = this.uvarint() - 1
-    if (length < 0) throw new ProtocolError('null for a string that must not be null')
+    if (length < 0) throw new ProtocolError('a non-nullable string is null')
     return this.#readUtf8(length)
   }
 
@@ -160,7 +160,7 @@ export class Reader {
 
   bytes(): Buffer {
     const length = this.int32()
-    if (length < 0) throw new ProtocolError('null for bytes that must not be null')
+    if (length < 0) throw new ProtocolError('a non-nullable bytes field is null')
     return this.view(length)
   }
 
@@ -171,7 +171,7 @@ export class Reader {
 
   compactBytes(): Buffer {
     const length = this.uvarint() - 1
-    if (length < 0) throw new ProtocolError('null for bytes that must not be null')
+    if (length < 0) throw new ProtocolError('a non-nullable bytes field is null')
     return this.view(length)
   }
 
@@ -194,7 +194,7 @@ export class Reader {
    */
   count(minElementBytes: number, memory: number = SLOT_BYTES): number {
     const count = this.int32()
-    if (count < 0) throw new ProtocolError('null for an array that must not be null')
+    if (count < 0) throw new ProtocolError('a non-nullable array is null')
     return this.#checkedCount(count, minElementBytes, memory)
   }
 
@@ -206,7 +206,7 @@ export class Reader {
 
   compactCount(minElementBytes: number, memory: number = SLOT_BYTES): number {
     const count = this.uvarint() - 1
-    if (count < 0) throw new ProtocolError('null for an array that must not be null')
+    if (count < 0) throw new ProtocolError('a non-nullable array is null')
     return this.#checkedCount(count, minElementBytes, memory)
   }
 
@@ -228,8 +228,10 @@ export class Reader {
   /** Reads the number of tagged fields. */
   tagCount(): number {
     const count = this.uvarint()
-    if (count > MAX_TAGGED_FIELDS) throw new ProtocolError(`${count} tagged fields`)
-    if (count * 2 > this.remaining) throw new ProtocolError(`${count} tagged fields in ${this.remaining} bytes`)
+    if (count > MAX_TAGGED_FIELDS) throw new ProtocolError(`too many tagged fields: ${count}`)
+    if (count * 2 > this.remaining) {
+      throw new ProtocolError(`${count} tagged fields cannot fit in ${this.remaining} bytes`)
+    }
     return count
   }
 
@@ -240,13 +242,15 @@ export class Reader {
   tagEnd(memory: number = UNKNOWN_TAG_BYTES): number {
     this.#chargeMemory(memory)
     const size = this.uvarint()
-    if (size > this.remaining) throw new ProtocolError(`tagged field of ${size} bytes, ${this.remaining} are left`)
+    if (size > this.remaining) {
+      throw new ProtocolError(`a tagged field declares ${size} bytes, but only ${this.remaining} remain`)
+    }
     return this.position + size
   }
 
   /** Call this after reading a known tagged field. It checks that the payload had the announced size. */
   endTag(end: number): void {
-    if (this.position !== end) throw new ProtocolError('tagged field with a wrong size')
+    if (this.position !== end) throw new ProtocolError('a tagged field does not match its declared size')
   }
 
   /**
@@ -268,7 +272,7 @@ export class Reader {
   }
 
   #readUtf8(length: number): string {
-    if (length > MAX_STRING_BYTES) throw new ProtocolError(`string of ${length} bytes`)
+    if (length > MAX_STRING_BYTES) throw new ProtocolError(`invalid string length ${length}`)
     const at = this.#advance(length)
     if (length === 0) return ''
     if (length > this.#longestStringBytes) this.#longestStringBytes = length
@@ -277,13 +281,13 @@ export class Reader {
   }
 
   #checkedCount(count: number, minElementBytes: number, memory: number): number {
-    if (count > MAX_ARRAY_ELEMENTS) throw new ProtocolError(`array of ${count} elements`)
+    if (count > MAX_ARRAY_ELEMENTS) throw new ProtocolError(`invalid array length ${count}`)
     if (count * minElementBytes > this.remaining) {
-      throw new ProtocolError(`array of ${count} elements in ${this.remaining} bytes`)
+      throw new ProtocolError(`an array of ${count} elements cannot fit in ${this.remaining} bytes`)
     }
     this.#elementCount += count
     if (this.#elementCount > this.#maxElements) {
-      throw new ProtocolError(`request with more than ${this.#maxElements} array elements`)
+      throw new ProtocolError(`the request contains more than ${this.#maxElements} array elements`)
     }
     if (count > 0) this.#chargeMemory(ELEMENTS_BYTES + count * memory)
     return count
@@ -291,19 +295,21 @@ export class Reader {
 
   #chargeMemory(memory: number): void {
     this.#memoryBudgetBytes -= memory
-    if (this.#memoryBudgetBytes < 0) throw new ProtocolError('message that takes more memory than its size allows')
+    if (this.#memoryBudgetBytes < 0) {
+      throw new ProtocolError('the decoded message exceeds the memory limit for its size')
+    }
   }
 
   #byte(): number {
     const at = this.position
-    if (at >= this.end) throw new ProtocolError('message ends too early')
+    if (at >= this.end) throw new ProtocolError('unexpected end of message')
     this.position = at + 1
     return this.buffer[at]!
   }
 
   #advance(length: number): number {
     const at = this.position
-    if (length > this.end - at) throw new ProtocolError(`${length} bytes expected, ${this.end - at} left`)
+    if (length > this.end - at) throw new ProtocolError(`expected ${length} bytes, but only ${this.end - at} remain`)
     this.position = at + length
     return at
   }

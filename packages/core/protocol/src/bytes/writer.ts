@@ -160,7 +160,7 @@ export class Writer {
   string(value: string): void {
     if (value.length <= MAX_SHORT_STRING_LENGTH && this.#tryPutShortAscii(value, 2)) return
     const length = Buffer.byteLength(value, 'utf8')
-    if (length > MAX_STRING_BYTES) throw new ProtocolError(`string of ${length} bytes`)
+    if (length > MAX_STRING_BYTES) throw new ProtocolError(`invalid string length ${length}`)
     this.#reserve(length + 2)
     this.#putInt16(length)
     this.#putUtf8(value, length)
@@ -174,7 +174,7 @@ export class Writer {
   compactString(value: string): void {
     if (value.length <= MAX_SHORT_STRING_LENGTH && this.#tryPutShortAscii(value, 1)) return
     const length = Buffer.byteLength(value, 'utf8')
-    if (length > MAX_STRING_BYTES) throw new ProtocolError(`string of ${length} bytes`)
+    if (length > MAX_STRING_BYTES) throw new ProtocolError(`invalid string length ${length}`)
     this.uvarint(length + 1)
     this.#reserve(length)
     this.#putUtf8(value, length)
@@ -373,5 +373,5 @@ export function uvarintSize(value: number): number {
 }
 
 function outOfRangeError(type: string, value: number): ProtocolError {
-  return new ProtocolError(`${value} is no ${type}`)
+  return new ProtocolError(`${value} is not a valid ${type}`)
 }

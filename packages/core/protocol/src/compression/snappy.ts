@@ -68,7 +68,7 @@ function readBlock(bytes: Buffer, start: number, end: number, output: OutputBuff
     if (byte < 0x80) break
   }
   // Two or three bytes of input give at most 64 bytes of output. Reject an impossible length before allocating memory.
-  if (length > 32 * (end - at)) throw new CompressionError(`snappy: output length ${length} is impossible`)
+  if (length > 32 * (end - at)) throw new CompressionError(`snappy: invalid output length ${length}`)
   if (length > output.remainingBytes) throw output.tooLarge()
   const block = decodeBlock('snappy', bytes, at, end, length)
   if (block === null || block.length < length) throw output.blockError(false)

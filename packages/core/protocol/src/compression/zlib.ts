@@ -46,7 +46,7 @@ export const gzip: Codec = {
     return zlib.gzipSync(bytes, { level })
   },
   decompress(bytes, maxOutput, _magic, borrows) {
-    if (bytes.length === 0) throw new CompressionError('gzip: no bytes')
+    if (bytes.length === 0) throw new CompressionError('gzip: the input is empty')
     const fastResult = gzipDecoder.decode(bytes, maxOutput, borrows)
     if (fastResult !== null) return fastResult
     try {
@@ -104,7 +104,7 @@ function gunzipMembers(bytes: Buffer, maxOutput: number): Buffer {
   for (let at = 0; at < bytes.length; ) {
     const start = gzipHeaderEnd(bytes, at)
     if (start === null && members.length > 0) break
-    if (start === null) throw new CompressionError('gzip: no header')
+    if (start === null) throw new CompressionError('gzip: missing header')
     if (members.length === GZIP_MAX_MEMBERS) throw new CompressionError(`gzip: more than ${GZIP_MAX_MEMBERS} members`)
     const { output, consumed } = inflateRaw(bytes.subarray(start), remainingBytes)
     const end = start + consumed
@@ -181,7 +181,7 @@ function decompressZstdFrame(frame: Buffer, maxOutput: number): Buffer {
 function requireZstd(): void {
   if (!hasZstd()) {
     throw new CompressionError(
-      'zstd needs Node 22.15 or later. On an older Node install the package @cloudpss/zstd beside the client.',
+      'zstd requires Node 22.15 or later. On an older Node install the package @cloudpss/zstd beside the client.',
     )
   }
 }

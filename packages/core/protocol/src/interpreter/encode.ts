@@ -50,7 +50,9 @@ class Encoder {
     this.#message = message
     this.#version = version
     this.#unknownTags = new Map(unknownTags.map(({ path, tags }) => [path, tags]))
-    if (this.#unknownTags.size !== unknownTags.length) throw new ProtocolError('unknown tags twice for one path')
+    if (this.#unknownTags.size !== unknownTags.length) {
+      throw new ProtocolError('duplicate unknown tags for the same path')
+    }
   }
 
   finish(): Buffer {

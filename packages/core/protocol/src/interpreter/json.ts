@@ -67,7 +67,7 @@ class JsonParser {
     this.#skipWhitespace()
     switch (this.#text[this.#position]) {
       case undefined:
-        throw this.#error('text ends too early')
+        throw this.#error('unexpected end of input')
       case '{':
         return this.#nested(() => this.#object())
       case '[':
@@ -86,7 +86,7 @@ class JsonParser {
   }
 
   #nested(read: () => JsonValue): JsonValue {
-    if (++this.#depth > MAX_DEPTH) throw this.#error('nested too deep')
+    if (++this.#depth > MAX_DEPTH) throw this.#error('nested too deeply')
     const value = read()
     this.#depth--
     return value
@@ -98,9 +98,9 @@ class JsonParser {
     if (this.#consume('}')) return object
     do {
       this.#skipWhitespace()
-      if (this.#text[this.#position] !== '"') throw this.#error('not a key')
+      if (this.#text[this.#position] !== '"') throw this.#error('expected a key')
       const key = this.#string()
-      if (object.has(key)) throw this.#error(`key twice: ${JSON.stringify(key)}`)
+      if (object.has(key)) throw this.#error(`duplicate key: ${JSON.stringify(key)}`)
       if (!this.#consume(':')) throw this.#error('colon wanted')
       object.set(key, this.#value())
     } while (this.#consume(','))
@@ -122,7 +122,7 @@ class JsonParser {
     const start = this.#position
     let end = start + 1
     for (let char = this.#text[end]; char !== '"'; char = this.#text[end]) {
-      if (char === undefined) throw this.#error('string without closing quote')
+      if (char === undefined) throw this.#error('unterminated string')
       end += char === '\\' ? 2 : 1
     }
     this.#position = end + 1
@@ -136,7 +136,7 @@ class JsonParser {
   #number(): bigint | number {
     NUMBER.lastIndex = this.#position
     const match = NUMBER.exec(this.#text)
-    if (match === null) throw this.#error('not a value')
+    if (match === null) throw this.#error('expected a value')
     this.#position = NUMBER.lastIndex
     if (match[1] !== undefined || match[2] !== undefined) return Number(match[0])
     if (match[0].length > MAX_DIGITS) throw this.#error('number with too many digits')
@@ -144,7 +144,7 @@ class JsonParser {
   }
 
   #literal<T>(word: string, value: T): T {
-    if (!this.#text.startsWith(word, this.#position)) throw this.#error('not a value')
+    if (!this.#text.startsWith(word, this.#position)) throw this.#error('expected a value')
     this.#position += word.length
     return value
   }

@@ -90,7 +90,7 @@ class Parser {
   #message(tableKey: number): Message {
     const line = this.#nextLine()
     const kind = this.#word(line, 0)
-    if (line.depth !== 0 || !MESSAGE_KINDS.has(kind)) throw this.#error(line, `not a message: ${kind}`)
+    if (line.depth !== 0 || !MESSAGE_KINDS.has(kind)) throw this.#error(line, `unknown message kind: ${kind}`)
     const name = this.#word(line, 1)
     const versions = this.#versions(line, this.#wordAfter(line, 'versions') ?? 'none')
     const flexible = this.#versions(line, this.#wordAfter(line, 'flexible') ?? 'none')
@@ -186,7 +186,7 @@ class Parser {
   #type(line: Line, text: string): FieldType {
     if (text.startsWith('[]')) {
       const element = this.#type(line, text.slice(2))
-      if (element.kind === 'array') throw this.#error(line, 'array of arrays')
+      if (element.kind === 'array') throw this.#error(line, 'nested arrays are not supported')
       return { kind: 'array', element }
     }
     if (PRIMITIVES.has(text)) return { kind: 'primitive', name: text as Primitive }
@@ -212,14 +212,14 @@ class Parser {
   #default(line: Line, text: string): DefaultValue {
     if (text === 'null') return { kind: 'null' }
     if (text === 'true' || text === 'false') return { kind: 'bool', value: text === 'true' }
-    if (!/^-?\d+$/.test(text)) throw this.#error(line, `not a default: ${text}`)
+    if (!/^-?\d+$/.test(text)) throw this.#error(line, `invalid default value: ${text}`)
     return { kind: 'number', value: BigInt(text) }
   }
 
   #versions(line: Line, text: string): Versions {
     if (text === 'none') return NO_VERSIONS
     const match = /^(\d+)(\+|-(\d+))?$/.exec(text)
-    if (match === null) throw this.#error(line, `not a range of versions: ${text}`)
+    if (match === null) throw this.#error(line, `invalid version range: ${text}`)
     const first = Number(match[1])
     if (match[2] === undefined) return { first, last: first }
     const range = { first, last: match[2] === '+' ? MAX_VERSION : Number(match[3]) }

@@ -50,7 +50,7 @@ export async function createBackup(
   const previous = number === 1 ? null : await archive.run(number - 1)
   if (previous !== null && previous.clusterId !== clusterId) {
     const clusters = `a backup of the cluster ${previous.clusterId}, and this is ${clusterId}`
-    throw new BackupError(`${archive.url} has ${clusters}. Use another prefix`)
+    throw new BackupError(`${archive.url} contains ${clusters}. Use another prefix`)
   }
   const restoring = await topicsBeingRestored(kafka)
   const report = new Report(options)
@@ -71,7 +71,7 @@ export async function createBackup(
     options,
   ).run(() => readGroupOffsets(kafka, hasOffsetsLog, report))
   if (records.topics.every(({ name }) => name === GROUP_TOPIC)) {
-    warn('the backup has no topic. The cluster has none, or this user may not see them')
+    warn('the backup contains no topics. The cluster has none, or this user is not authorized to describe them')
   }
   // Keys are copied after the records, so that every copied record can be decrypted.
   const keys = await copyKeys(kafka, world.cryptography, archive, previous ?? { clusterId, keys: 0 }, report)
@@ -173,7 +173,9 @@ async function readAcls(kafka: Kafka, report: Report): Promise<Run['acls']> {
       return []
     }
     if (!hasCode(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
-    throw new BackupError('this user may not read the ACLs. Allow DESCRIBE on the cluster, or add --no-acls')
+    throw new BackupError(
+      'this user is not authorized to read the ACLs. Allow DESCRIBE on the cluster, or add --no-acls',
+    )
   }
 }
 

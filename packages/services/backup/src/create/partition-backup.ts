@@ -58,7 +58,7 @@ export class PartitionBackup {
   async continueAfter(before: SavedPartition, sourceEnd: number): Promise<void> {
     if (sourceEnd < before.end || !(await this.#matchesLastBatch(before, sourceEnd))) {
       this.#attempt.warn(
-        `partition ${partitionName(this.topicPartition)} has lost records since the previous run, and is copied anew`,
+        `partition ${partitionName(this.topicPartition)} has lost records since the previous run, and will be copied again`,
       )
     } else {
       const { start } = this

@@ -85,7 +85,7 @@ export class RecordsBackup {
       for (const { name } of deleted) warn(`topic ${name} was deleted during the run, and is not part of it`)
       for (const { copy } of overtaken) {
         warn(
-          `partition ${partitionName(copy.topicPartition)} is deleted faster than it is copied. A group may miss records after a restore`,
+          `partition ${partitionName(copy.topicPartition)} is losing records to retention faster than they are copied. A group may miss records after a restore`,
         )
       }
       const saved = topics.filter((topic) => !deleted.has(topic)).map((topic) => this.#save(topic, starts, cuts))

@@ -183,9 +183,7 @@ it('each damaged or missing object is an error', async () => {
     site.bucket.objects.set(key, bytes)
   }
   site.bucket.objects.clear()
-  await expect(site.run(listBackup(site.store, clock))).rejects.toThrow(
-    'has no backup. Check the bucket and the prefix',
-  )
+  await expect(site.run(listBackup(site.store, clock))).rejects.toThrow('. Check the bucket and the prefix')
 })
 
 it('a broker appends batches at their offsets only for the restore of the topic, and without a gap', async () => {

@@ -143,7 +143,7 @@ describe('a restore', () => {
     const consumer = kafka.consumer({ groupId: 'early', topics: ['orders'] })
     const running = consumer.run({ eachBatch: () => {} })
     await site.pass(3000)
-    await expect(site.restore(kafka)).rejects.toThrow('these groups have members: early')
+    await expect(site.restore(kafka)).rejects.toThrow('these groups have active members: early')
     await site.run(consumer.close())
     await running
     await site.restore(kafka)

@@ -35,7 +35,7 @@ export function resolveRestorePoint(
   const last = all.at(-1)!
   const atMs = requestedMs ?? (all.some((run) => run.attempt === attempt) ? Number(time) : last.atMs)
   if (atMs > last.atMs) {
-    throw new BackupError(`the backup ends at ${formatTime(last.atMs)}. Choose an earlier time, or none`)
+    throw new BackupError(`the backup ends at ${formatTime(last.atMs)}. Choose an earlier time, or omit it`)
   }
   const first = all[0]!
   if (atMs < first.atMs && first.number > 1) {
@@ -113,7 +113,7 @@ function reportLosses({ log, offset }: Cut, report: Report): void {
   }
   if (minCut < log.maxCut && chunks.some(({ hasHoles, from, to }) => hasHoles && to > minCut && from <= offset)) {
     report.warnInexact(
-      `compaction has removed records of topic ${log.topic} between the runs, so a key may have an older value or none, or a deleted key may be back`,
+      `compaction has removed records of topic ${log.topic} between the runs, so a key may have an older value or none, or a deleted key may reappear`,
     )
   }
 }

@@ -115,7 +115,7 @@ async function finishRestore(
 
 function notEmptyError(topics: readonly string[]): BackupError {
   return new BackupError(
-    `a restore needs an empty cluster, and these topics have had records: ${formatNames(topics)}. Start a new cluster (with ottla dev, add --no-project), delete them, or restore a single topic with --topic`,
+    `a restore requires an empty cluster, and these topics have had records: ${formatNames(topics)}. Start a new cluster (with ottla dev, add --no-project), delete them, or restore a single topic with --topic`,
   )
 }
 

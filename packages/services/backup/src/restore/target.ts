@@ -38,7 +38,7 @@ export async function checkIdle(kafka: Kafka): Promise<void> {
   )
   if (active.length === 0) return
   throw new BackupError(
-    `these groups have members: ${formatNames(active.map(({ groupId }) => groupId))}. Stop all consumers and Connect workers until the restore is complete`,
+    `these groups have active members: ${formatNames(active.map(({ groupId }) => groupId))}. Stop all consumers and Connect workers until the restore is complete`,
   )
 }
 
@@ -67,7 +67,7 @@ export async function adaptTopics(
   }
   return topics.map(({ name, partitions, replicas, configs }) => {
     const supported = Object.entries(configs).filter(([key]) => {
-      if (!topicConfigs.has(key)) warn(`Ottla does not have the topic config ${key}, so it is not restored`)
+      if (!topicConfigs.has(key)) warn(`Ottla does not support the topic config ${key}, so it is not restored`)
       return topicConfigs.has(key) && (hasStore || !TIERED_STORAGE_CONFIGS.test(key))
     })
     return {

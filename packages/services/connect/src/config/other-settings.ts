@@ -53,7 +53,9 @@ export function checkOtherSettings(def: ConfigDef, others: readonly OtherSetting
   const exact = new Map(all.toReversed())
   const patterns = all.filter(([name]) => name.includes('*'))
   const known = [...Object.keys(def), ...exact.keys()]
-  if (Object.keys(props).length > MAX_SETTINGS) throw new ConfigError(`There are more than ${MAX_SETTINGS} settings`)
+  if (Object.keys(props).length > MAX_SETTINGS) {
+    throw new ConfigError(`The configuration exceeds the limit of ${MAX_SETTINGS} settings`)
+  }
   for (const [name, value] of Object.entries(props)) {
     if (Object.hasOwn(def, name)) continue
     const entry = exact.get(name) ?? patterns.find(([pattern]) => matches(pattern, name))?.[1]

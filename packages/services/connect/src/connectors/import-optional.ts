@@ -8,7 +8,7 @@ export async function importOptional(name: string, purpose: string): Promise<unk
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error
     throw new ConfigError(
-      `${purpose} needs one more package. Install it, and restart the connector: npm install ${name}`,
+      `${purpose} requires an additional package. Install it, and restart the connector: npm install ${name}`,
     )
   }
 }

@@ -41,7 +41,7 @@ export function schemaToJson(schema: Schema): Record<string, unknown> {
 export function schemaFromJson(json: unknown): Schema {
   if (!isFields(json) || !TYPES.has(json['type'])) {
     throw new DataError(
-      `a schema needs a known \`type\`, and not ${JSON.stringify(isFields(json) ? json['type'] : json)}`,
+      `a schema requires a known \`type\`, not ${JSON.stringify(isFields(json) ? json['type'] : json)}`,
     )
   }
   const schema: { -readonly [K in keyof Schema]: Schema[K] } = { type: json['type'] as SchemaType }
@@ -61,10 +61,10 @@ export function schemaFromJson(json: unknown): Schema {
 }
 
 function fieldsFromJson(json: Fields): Field[] {
-  if (!Array.isArray(json['fields'])) throw new DataError('the schema of a struct needs `fields`')
+  if (!Array.isArray(json['fields'])) throw new DataError('a struct schema requires `fields`')
   return json['fields'].map((field: unknown) => {
     if (!isFields(field) || typeof field['field'] !== 'string') {
-      throw new DataError('each field of a struct needs its name as `field`')
+      throw new DataError('each struct field requires a name in `field`')
     }
     return { name: field['field'], schema: schemaFromJson(field) }
   })

@@ -33,12 +33,12 @@ export function toJson(schema: Schema | null, value: unknown, options: JsonOptio
       )
     }
     case 'array':
-      if (!Array.isArray(value)) throw new DataError(`the schema needs an array, and not ${kindOf(value)}`)
+      if (!Array.isArray(value)) throw new DataError(`the schema requires an array, not ${kindOf(value)}`)
       return value.map((item) => toJson(schema.items!, item, options))
     case 'map':
       return mapToJson(schema, value, options)
     case 'bytes':
-      if (!(value instanceof Uint8Array)) throw new DataError(`the schema needs bytes, and not ${kindOf(value)}`)
+      if (!(value instanceof Uint8Array)) throw new DataError(`the schema requires bytes, not ${kindOf(value)}`)
       return plainToJson(value)
     default:
       return scalar(schema, value, plainToJson)
@@ -102,18 +102,18 @@ export function fromJson(schema: Schema | null, json: unknown, keepsNull = false
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {
-      if (!isFields(json)) throw new DataError(`a struct must be a JSON object, and not ${kindOf(json)}`)
+      if (!isFields(json)) throw new DataError(`a struct must be a JSON object, not ${kindOf(json)}`)
       return Object.fromEntries(
         schema.fields!.map((field) => [field.name, fromJson(field.schema, own(json, field.name), keepsNull)]),
       )
     }
     case 'array':
-      if (!Array.isArray(json)) throw new DataError(`the schema needs an array, and not ${kindOf(json)}`)
+      if (!Array.isArray(json)) throw new DataError(`the schema requires an array, not ${kindOf(json)}`)
       return json.map((item) => fromJson(schema.items!, item, keepsNull))
     case 'map':
       return mapFromJson(schema, json, keepsNull)
     case 'bytes':
-      if (typeof json !== 'string') throw new DataError(`bytes must be a string in base64, and not ${kindOf(json)}`)
+      if (typeof json !== 'string') throw new DataError(`bytes must be a string in base64, not ${kindOf(json)}`)
       return Buffer.from(json, 'base64')
     case 'float':
     case 'double':
@@ -137,12 +137,12 @@ function logicalFromJson(schema: Schema, json: unknown): unknown {
   if (schema.name === LogicalType.decimal) {
     if (json instanceof Decimal) return plainDecimal(json)
     if (typeof json === 'number' || typeof json === 'bigint') return plainDecimal(Decimal.of(json))
-    if (typeof json !== 'string') throw new DataError(`a decimal must be a number or base64, and not ${kindOf(json)}`)
+    if (typeof json !== 'string') throw new DataError(`a decimal must be a number or base64, not ${kindOf(json)}`)
     return decimalToText(Buffer.from(json, 'base64'), scaleOf(schema))
   }
   const isTime = schema.name === LogicalType.time || schema.name === LogicalType.timestamp
   if (!isTime && schema.name !== LogicalType.date) return undefined
-  if (typeof json !== 'number') throw new DataError(`${schema.name} must be an integer, and not ${kindOf(json)}`)
+  if (typeof json !== 'number') throw new DataError(`${schema.name} must be an integer, not ${kindOf(json)}`)
   return new Date(isTime ? json : json * MS_PER_DAY)
 }
 
@@ -171,6 +171,6 @@ const KINDS: Readonly<Record<string, readonly string[]>> = { string: ['string'],
 /** Checks a number, text or boolean. */
 function scalar(schema: Schema, value: unknown, convert: (value: unknown) => unknown): unknown {
   const kinds = KINDS[schema.type] ?? ['number', 'bigint']
-  if (!kinds.includes(typeof value)) throw new DataError(`the schema needs ${schema.type}, and not ${kindOf(value)}`)
+  if (!kinds.includes(typeof value)) throw new DataError(`the schema requires ${schema.type}, not ${kindOf(value)}`)
   return convert(value)
 }

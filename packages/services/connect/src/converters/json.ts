@@ -68,6 +68,6 @@ function parseRecord(bytes: Buffer): unknown {
   try {
     return parseJson(bytes.toString())
   } catch (error) {
-    throw new DataError(`the record is not JSON: ${(error as Error).message}`)
+    throw new DataError(`the record is not valid JSON: ${(error as Error).message}`)
   }
 }

@@ -28,7 +28,7 @@ export function textOf(schema: Schema | null, value: unknown, decimals: JsonOpti
 export const bytesConverter: Converter = {
   toBytes: (_topic, { value }) => {
     if ((value ?? null) === null) return null
-    if (!(value instanceof Uint8Array)) throw new DataError(`ByteArrayConverter needs bytes, and not ${kindOf(value)}`)
+    if (!(value instanceof Uint8Array)) throw new DataError(`ByteArrayConverter requires bytes, not ${kindOf(value)}`)
     return Buffer.from(value.buffer, value.byteOffset, value.length)
   },
   fromBytes: (_topic, bytes) => ({ schema: BYTES, value: bytes }),
@@ -61,7 +61,7 @@ export function numberConverter(
     },
     fromBytes: (_topic, bytes): Data => {
       if (bytes === null) return { schema, value: null }
-      if (bytes.length !== size) throw new DataError(`${type} has ${size} bytes, and not ${bytes.length}`)
+      if (bytes.length !== size) throw new DataError(`${type} must be ${size} bytes, not ${bytes.length}`)
       return { schema, value: read(bytes) }
     },
   }

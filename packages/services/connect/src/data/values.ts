@@ -14,12 +14,12 @@ export function isFields(value: unknown): value is Fields {
 
 /** Throws unless `value` is an object. `purpose` names the operation in the error. */
 export function fieldsOf(value: unknown, purpose: string): Fields {
-  if (!isFields(value)) throw new DataError(`${purpose} needs an object with fields, and not ${kindOf(value)}`)
+  if (!isFields(value)) throw new DataError(`${purpose} requires a struct or a map, not ${kindOf(value)}`)
   return value
 }
 
 export function itemsOf(value: unknown): readonly unknown[] {
-  if (!Array.isArray(value)) throw new DataError(`the schema needs an array, and not ${kindOf(value)}`)
+  if (!Array.isArray(value)) throw new DataError(`the schema requires an array, not ${kindOf(value)}`)
   return value
 }
 
@@ -40,9 +40,9 @@ export function valueOf(fields: Fields, name: string, schema: Schema | undefined
 
 /** Converts a value of the logical type `name` to epoch milliseconds. Throws for times such as `infinity`. */
 export function msOf(name: string, value: unknown): number {
-  if (!(value instanceof Date)) throw new DataError(`${name} needs a time, and not ${kindOf(value)}`)
+  if (!(value instanceof Date)) throw new DataError(`${name} requires a time, not ${kindOf(value)}`)
   const ms = value.getTime()
-  if (Number.isNaN(ms)) throw new DataError(`the source has a time that ${name} cannot hold`)
+  if (Number.isNaN(ms)) throw new DataError(`the source contains a time that is out of range for ${name}`)
   return ms
 }
 

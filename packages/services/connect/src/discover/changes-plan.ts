@@ -12,7 +12,7 @@ const MAX_SLOT_NAME = 63
 
 /** Throws a ConfigError if the database is not set up for change data capture. */
 export async function checkLog(database: Database, { kind, connection }: DatabaseAddress): Promise<void> {
-  if (kind === 'sqlite') throw new ConfigError('--changes is only for PostgreSQL, MySQL and MariaDB')
+  if (kind === 'sqlite') throw new ConfigError('--changes supports only PostgreSQL, MySQL and MariaDB')
   if (kind === 'mysql') {
     await inspectServer(database)
     return
@@ -27,7 +27,7 @@ export async function checkLog(database: Database, { kind, connection }: Databas
   }
   if (row['may'] === true) return
   const user = connection['connection.user']
-  throw new ConfigError(`the user ${user} may not read the log of the database. Run ALTER ROLE "${user}" REPLICATION`)
+  throw new ConfigError(`the user ${user} lacks the replication privilege. Run ALTER ROLE "${user}" REPLICATION`)
 }
 
 export function planForChanges({ kind, name: database, connection }: DatabaseAddress, tables: readonly Table[]): Plan {

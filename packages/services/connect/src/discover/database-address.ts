@@ -46,7 +46,7 @@ export async function withDatabase<T>(
 async function parseFileAddress(path: string): Promise<DatabaseAddress> {
   const file = resolve(path)
   // SQLite would create a missing file.
-  if ((await stat(file).catch(() => null))?.isFile() !== true) throw new ConfigError(`there is no file ${file}`)
+  if ((await stat(file).catch(() => null))?.isFile() !== true) throw new ConfigError(`file ${file} does not exist`)
   const name = basename(file).replace(/(?<=.)\.\w+$/, '')
   return { kind: 'sqlite', name, connection: { 'connection.url': `jdbc:sqlite:${file}` } }
 }
@@ -56,7 +56,7 @@ function parseServerAddress(address: string): DatabaseAddress {
   const url = parseServerUrl(address)
   if (url === null) {
     throw new ConfigError(
-      'the address cannot be read. Write it as postgres://USER:PASSWORD@HOST/DATABASE, and special characters in the password as in web addresses (@ is %40)',
+      'invalid database URL. Expected postgres://USER:PASSWORD@HOST/DATABASE, with special characters in the password percent-encoded (@ is %40)',
     )
   }
   const problem = validateUrlParameters(url)

@@ -59,13 +59,14 @@ function planForTopics(
   { topics, tables, formats }: PlanOptions,
 ): readonly Plan[] {
   if (tables.length > 0 && tables.length !== topics.length) {
-    throw new ConfigError('name one table for each topic, in the same order')
+    throw new ConfigError('specify one table for each topic, in the same order')
   }
   return topics.map((topic, at) => {
     const name = tables[at] ?? topic
     const table = all.find((one) => one.name === name)
     if (table === undefined) {
-      const known = all.length === 0 ? 'It has no tables yet' : `There are: ${all.map((one) => one.name).join(', ')}`
+      const known =
+        all.length === 0 ? 'It has no tables yet' : `Available tables: ${all.map((one) => one.name).join(', ')}`
       throw new ConfigError(
         `the database ${location.name} has no table ${name}. Create it, with a column for each field, or name another one with --tables. ${known}`,
       )

@@ -51,8 +51,8 @@ it('tables of a database with the same kind of key share a connector', async () 
   await expect(plansFor(file, { ...NOTHING, topics: ['sales'] })).rejects.toThrow(
     'the database shop has no table sales',
   )
-  await expect(plansFor(file, NOTHING)).rejects.toThrow('There are: customers, notes, orders')
-  await expect(plansFor(file, { ...NOTHING, tables: ['order'] })).rejects.toThrow('there is no table order in shop')
+  await expect(plansFor(file, NOTHING)).rejects.toThrow('Available tables: customers, notes, orders')
+  await expect(plansFor(file, { ...NOTHING, tables: ['order'] })).rejects.toThrow('table order does not exist in shop')
 })
 
 it('uses a last-modified column only if it covers every row', () => {
@@ -77,7 +77,7 @@ it('uses a last-modified column only if it covers every row', () => {
 
 it('plans a file source and a file sink', async () => {
   const file = join(scratch(), 'access.log')
-  await expect(plansFor(file, NOTHING)).rejects.toThrow(`there is no file ${file}`)
+  await expect(plansFor(file, NOTHING)).rejects.toThrow(`file ${file} does not exist`)
   expect(await plansFor(file, { ...NOTHING, topics: ['orders'] })).toMatchObject([
     { name: 'orders-to-access', config: { file, topics: 'orders' } },
   ])
@@ -109,8 +109,10 @@ it('plans an Elasticsearch sink for a search engine, and an HTTP sink for other 
 
 it('says what is wrong with an address', async () => {
   const orders = { ...NOTHING, topics: ['orders'] }
-  await expect(plansFor('http://127.0.0.1:1/', orders)).rejects.toThrow('nothing responds at http://127.0.0.1:1 ')
+  await expect(plansFor('http://127.0.0.1:1/', orders)).rejects.toThrow('cannot reach http://127.0.0.1:1 ')
   await expect(plansFor('ftp://x/y', NOTHING)).rejects.toThrow('the address must begin with')
-  await expect(plansFor('postgres://a@127.0.0.1:1/b', NOTHING)).rejects.toThrow('no database responds at 127.0.0.1:1')
+  await expect(plansFor('postgres://a@127.0.0.1:1/b', NOTHING)).rejects.toThrow(
+    'cannot reach a database at 127.0.0.1:1',
+  )
   await expect(plansFor('postgres://a:b/c@d/e', NOTHING)).rejects.toThrow('special characters in the password')
 })

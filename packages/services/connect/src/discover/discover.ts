@@ -26,7 +26,7 @@ export async function plansFor(address: string, options: PlanOptions): Promise<r
   if (isDatabase || (!url.includes('://') && (await isSqlite(url)))) {
     return await planForDatabase(isDatabase ? url : `sqlite:${url}`, options)
   }
-  if (options.tables.length > 0) throw new ConfigError(`--tables is only for databases, and ${address} is not one`)
+  if (options.tables.length > 0) throw new ConfigError(`--tables applies only to databases, and ${address} is not one`)
   if (/^https?:\/\//.test(url)) return [await planForWeb(url, options)]
   if (url.includes('://')) {
     throw new ConfigError(
@@ -54,7 +54,7 @@ async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
   }
   const found = await stat(file).catch(() => null)
   if (found?.isFile() !== true) {
-    throw new ConfigError(`there is no file ${file}. To write a topic into a new file, add --topics orders`)
+    throw new ConfigError(`file ${file} does not exist. To write a topic into a new file, add --topics orders`)
   }
   return {
     name,

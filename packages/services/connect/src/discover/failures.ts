@@ -11,17 +11,17 @@ export function explainFailure(error: unknown, connection: Props): Error {
   // Without a password, the client fails before the server can refuse it.
   if (/password must be a (non-empty )?string|using password: NO/.test(message)) {
     return new ConfigError(
-      `the database requires a password for the user ${user}. Write ${protocol}//${user}:PASSWORD@${host}${pathname}`,
+      `the database requires a password for the user ${user}. Use ${protocol}//${user}:PASSWORD@${host}${pathname}`,
     )
   }
   if (code === '28P01' || code === 'ER_ACCESS_DENIED_ERROR') {
-    return new ConfigError(`the database refuses the user ${user} with this password. Correct them in the address`)
+    return new ConfigError(`password authentication failed for user ${user}. Correct the credentials in the address`)
   }
   if (code === '3D000' || code === 'ER_BAD_DB_ERROR') {
     return new ConfigError(
-      `there is no database ${decodeURIComponent(pathname.slice(1))} at ${host}. Correct the end of the address`,
+      `database ${decodeURIComponent(pathname.slice(1))} does not exist at ${host}. Correct the database name in the address`,
     )
   }
-  if (code !== undefined) return new ConfigError(`the database at ${host} refuses: ${message}`)
-  return new ConfigError(`no database responds at ${host}: ${message}. Start it, or correct the address`)
+  if (code !== undefined) return new ConfigError(`the database at ${host} returned an error: ${message}`)
+  return new ConfigError(`cannot reach a database at ${host}: ${message}. Start it, or correct the address`)
 }

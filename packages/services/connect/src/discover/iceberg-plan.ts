@@ -13,12 +13,12 @@ export async function planForIceberg(
 ): Promise<readonly Plan[]> {
   if (topics.length === 0 || changes) throw new ConfigError('Iceberg tables can only be written. Add --topics orders')
   if (tables.length > 0 && tables.length !== topics.length) {
-    throw new ConfigError('name one table for each topic, as in --topics orders --tables shop.orders')
+    throw new ConfigError('specify one table for each topic, as in --topics orders --tables shop.orders')
   }
   const url = URL.parse(address)
   if (url === null || url.username !== '' || url.password !== '') {
     throw new ConfigError(
-      'write the address as iceberg+https://HOST/PATH, and a login as iceberg.catalog.credential=ID:SECRET',
+      'specify the address as iceberg+https://HOST/PATH, and credentials as iceberg.catalog.credential=ID:SECRET',
     )
   }
   const catalog = [...url.searchParams].map(([name, value]) => [`iceberg.catalog.${name}`, value] as const)

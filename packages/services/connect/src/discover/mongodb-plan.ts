@@ -9,12 +9,12 @@ const CONNECTOR = 'com.mongodb.kafka.connect'
 
 export async function planForMongoDb(uri: string, { topics, tables, formats }: PlanOptions): Promise<readonly Plan[]> {
   const { database } = parseUri(uri)
-  if (database === '') throw new ConfigError('name the database in the address: mongodb://HOST/DATABASE')
+  if (database === '') throw new ConfigError('include the database in the address: mongodb://HOST/DATABASE')
   const { collections, isReplicaSet } = await inspectDatabase(uri)
   const common = { 'connection.uri': uri, database }
   if (topics.length > 0) {
     if (tables.length > 0 && tables.length !== topics.length) {
-      throw new ConfigError('name one collection for each topic, in the same order')
+      throw new ConfigError('specify one collection for each topic, in the same order')
     }
     return topics.map((topic, at) => ({
       name: safeName(`${topic}-to-${database}`),
@@ -76,7 +76,7 @@ async function inspectDatabase(
     }
   } catch (error) {
     throw new ConfigError(
-      `${servers} cannot be used: ${(error as Error).message}. Start the server, or correct the address, the name or the password`,
+      `cannot connect to ${servers}: ${(error as Error).message}. Start the server, or correct the address, username or password`,
     )
   }
 }

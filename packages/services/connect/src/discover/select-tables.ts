@@ -10,7 +10,7 @@ export function selectTables<T extends Pick<Table, 'name' | 'isReadable'>>(
   if (tables.length === 0) throw new ConfigError(`the database ${database} has no tables yet`)
   const names = tables.map(({ name }) => name).join(', ')
   if (requested.length === 0 && tables.length > 1) {
-    throw new ConfigError(`specify the tables, for example --tables ${tables[0]!.name}. There are: ${names}`)
+    throw new ConfigError(`specify the tables, for example --tables ${tables[0]!.name}. Available tables: ${names}`)
   }
   const found =
     requested.length === 0 || requested.includes('*')
@@ -18,13 +18,11 @@ export function selectTables<T extends Pick<Table, 'name' | 'isReadable'>>(
       : requested.map((name) => {
           const table = tables.find((one) => one.name === name || `public.${one.name}` === name)
           if (table === undefined) {
-            throw new ConfigError(`there is no table ${name} in ${database}. There are: ${names}`)
+            throw new ConfigError(`table ${name} does not exist in ${database}. Available tables: ${names}`)
           }
           return table
         })
   const hidden = found.find(({ isReadable }) => !isReadable)
   if (hidden === undefined) return found
-  throw new ConfigError(
-    `this user may not read the table ${hidden.name}. Run GRANT SELECT ON ${hidden.name} TO the user`,
-  )
+  throw new ConfigError(`permission denied for table ${hidden.name}. Run GRANT SELECT ON ${hidden.name} TO the user`)
 }

@@ -19,7 +19,7 @@ const http = new HttpClient({ timeoutMs: 30_000, redirect: 'manual' })
 export async function planForWeb(address: string, options: PlanOptions): Promise<Plan> {
   const { topics } = options
   const format = sharedFormat(options)
-  if (!URL.canParse(address)) throw new ConfigError(`${address} is not a web address`)
+  if (!URL.canParse(address)) throw new ConfigError(`${address} is not a valid HTTP URL`)
   const url = new URL(address)
   const user = decodeURIComponent(url.username)
   const password = decodeURIComponent(url.password)
@@ -65,7 +65,7 @@ async function isSearchEngine(url: URL, authorization: string | null): Promise<b
   const isRoot = url.pathname === '/'
   const request = { url: url.href, method: isRoot ? 'GET' : 'HEAD', headers: { authorization } }
   const response = await http.send(request).catch(({ reason }: HttpClientError) => {
-    throw new ConfigError(`nothing responds at ${url.origin} (${reason}). Start the web server, or correct the address`)
+    throw new ConfigError(`cannot reach ${url.origin} (${reason}). Start the web server, or correct the address`)
   })
   return response.tryJson(ServerInfo) !== undefined
 }

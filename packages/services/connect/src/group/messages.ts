@@ -153,7 +153,7 @@ class Reader {
 
   bytes(size: number): Buffer {
     const begin = this.#skip(size)
-    if (size < 0 || this.#position > this.#bytes.length) throw new RangeError('the message is too short')
+    if (size < 0 || this.#position > this.#bytes.length) throw new RangeError('the group protocol message is truncated')
     return this.#bytes.subarray(begin, this.#position)
   }
 

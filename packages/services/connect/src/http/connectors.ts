@@ -135,7 +135,9 @@ export class Connectors {
       return
     }
     const owner = this.#worker.host.statuses.get(name, task)?.worker
-    if (owner === undefined) throw new HttpError(409, `No worker runs the task ${name}-${task} now. Try again`)
+    if (owner === undefined) {
+      throw new HttpError(409, `Task ${name}-${task} is not currently assigned to a worker. Try again`)
+    }
     if (this.#worker.checksPeers) {
       await this.#worker.configs.write({ type: 'restart-task', connector: name, task })
       return
@@ -144,8 +146,9 @@ export class Connectors {
     if (this.#worker.hasTls) throw new HttpError(409, `The worker ${owner} runs this task. Send the request to it`)
     const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
     const { status } = await peers.send({ url: target.href, method: 'POST' })
-    if (status !== 204)
+    if (status !== 204) {
       throw new HttpError(500, `The worker ${owner} responded with ${status}. Send the request to it directly`)
+    }
   }
 
   async offsets(name: string): Promise<ConnectorOffset[]> {
@@ -256,7 +259,7 @@ export class Connectors {
     if (hidden !== undefined) {
       throw new HttpError(
         400,
-        `${hidden} has ${HIDDEN} in place of a secret, and it is not the stored setting of this connector. Write the real secret`,
+        `${hidden} has ${HIDDEN} in place of a secret, and it is not the stored setting of this connector. Provide the actual secret`,
       )
     }
     const problems = (await validateConnector(this.#worker, config)).configs.flatMap(({ value }) => value.errors)

@@ -34,7 +34,7 @@ it('validation finds wrong, refused and unknown settings in all sections', async
   expect(await problems({ ...MASK, 'transforms.m.field': 'a', 'transforms.n.type': 'x' })).toEqual({
     'transforms.m.fields': 'Missing required configuration "transforms.m.fields" which has no default value.',
     'transforms.m.field': expect.stringContaining('Did you mean transforms.m.fields?') as string,
-    'transforms.n.type': 'The setting transforms.n.type has no effect, because the list transforms does not have n.',
+    'transforms.n.type': 'The setting transforms.n.type has no effect, because the list transforms does not contain n.',
   })
   const json = { 'value.converter': 'JsonConverter', 'value.converter.schema.enable': 'false' }
   expect(await problems({ ...json, 'key.converter.schemas.enable': 'false' })).toEqual({

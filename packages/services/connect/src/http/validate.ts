@@ -29,7 +29,7 @@ export interface Validation {
 
 type KeyDescription = readonly [name: string, key: ConfigKey<unknown>, group: string | null]
 
-const HIDDEN_REASON = 'the reason is hidden, because it could show the value of a reference'
+const HIDDEN_REASON = 'the reason is hidden, because it could reveal a value from a config provider'
 
 /**
  * The group of unknown settings. The warning is their documentation. Kafka's format has no field for warnings, and

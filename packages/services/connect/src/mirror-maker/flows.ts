@@ -55,7 +55,7 @@ export function parseFlows(file: Props, targets: readonly string[] = []): Flow[]
   const clusters = clustersOf(file)
   const unknown = targets.find((name) => !clusters.includes(name))
   if (unknown !== undefined) {
-    throw new ConfigError(`there is no cluster ${unknown}. The file has ${clusters.join(', ')}`)
+    throw new ConfigError(`unknown cluster ${unknown}. The file defines ${clusters.join(', ')}`)
   }
   const flows = clusters.flatMap((source) =>
     clusters

@@ -43,7 +43,9 @@ export async function startMirrorMaker(
   const { clock, logger } = nodeWorld({ logger: options.logger ?? 'warn' })
   const resolved = await resolveFileProps(properties)
   const flows = parseFlows(resolved, options.clusters)
-  for (const warning of unusedSettings(resolved)) logger.log('warn', 'a setting has no effect', { warning })
+  for (const warning of unusedSettings(resolved)) {
+    logger.log('warn', "a mirror's client setting has no effect", { warning })
+  }
   const targets = await Promise.all(flows.map((flow) => withLoginGrants('trusted', () => validateFlow(flow))))
   const stopping = new AbortController()
   const { signal } = stopping
@@ -99,12 +101,12 @@ async function logBacklog(flow: Flow, logger: Logger, signal: AbortSignal): Prom
   try {
     const { records, diskLastsMs, retentionLastsMs, lost } = await backlogOf(flow, logger, signal)
     const lasts = { diskLastsHours: hours(diskLastsMs), retentionLastsHours: hours(retentionLastsMs) }
-    logger.log('warn', 'records wait in the source', { flow: flow.name, records, ...lasts })
+    logger.log('warn', 'source records are waiting to be mirrored', { flow: flow.name, records, ...lasts })
     for (const range of lost) {
       logger.log('error', 'the source has deleted records that were not copied', { flow: flow.name, ...range })
     }
   } catch (error) {
     const reason = (error as Error).message
-    if (!signal.aborted) logger.log('warn', 'the backlog is unknown', { flow: flow.name, reason })
+    if (!signal.aborted) logger.log('warn', 'failed to measure the backlog', { flow: flow.name, reason })
   }
 }

@@ -161,13 +161,13 @@ it('sends its passwords only to the addresses of its file, and runs no other con
 it('finds mistakes in the file without a connection', async () => {
   const start = (more: Record<string, string>, clusters: string[] = []) =>
     startMirrorMaker(fileOf(null, null, more), { clusters })
-  await expect(start({}, ['C'])).rejects.toThrow('there is no cluster C')
+  await expect(start({}, ['C'])).rejects.toThrow('unknown cluster C')
   await expect(start({}, ['A'])).rejects.toThrow('no replication flow is enabled')
   await expect(start({ 'B.bootstrap.servers': '' })).rejects.toThrow('B.bootstrap.servers is missing')
   await expect(start({ 'A->B.topics': '(' })).rejects.toThrow('A->B: Invalid value ( for configuration topics')
   await expect(start({ 'replication.policy.class': 'my.Policy' })).rejects.toThrow('IdentityReplicationPolicy')
   await expect(start({ 'topics.blacklist': 'x' })).rejects.toThrow('Use `exclude`')
-  await expect(start({ 'A.security.protocol': 'SASL_SSL' })).rejects.toThrow('The settings for the source are wrong')
+  await expect(start({ 'A.security.protocol': 'SASL_SSL' })).rejects.toThrow('The settings for the source are invalid')
   expect(
     unusedSettings(fileOf(null, null, { 'exactly.once.source.support': 'enabled', 'A->C.enabled': 'true' })),
   ).toHaveLength(2)

@@ -51,7 +51,10 @@ export class RunningFlow {
         // Log each kind of error once per outage, which may last for days.
         const kind = (error as { code?: string }).code ?? this.problem
         if (!loggedErrors.has(kind)) {
-          this.#logger.log('warn', 'a flow waits for its target', { flow: this.flow.name, reason: this.problem })
+          this.#logger.log('warn', 'a replication flow is waiting for its target cluster', {
+            flow: this.flow.name,
+            reason: this.problem,
+          })
         }
         loggedErrors.add(kind)
       } finally {
@@ -81,7 +84,11 @@ export class RunningFlow {
     try {
       await this.#configure(worker)
       ;[this.problem, this.#retries] = [null, 0]
-      this.#logger.log('info', flow.isEnabled ? 'a flow runs' : 'a flow writes only heartbeats', { flow: flow.name })
+      this.#logger.log(
+        'info',
+        flow.isEnabled ? 'a replication flow is running' : 'a replication flow is emitting only heartbeats',
+        { flow: flow.name },
+      )
       while (!signal.aborted) {
         await probe()
         await sleep(clock, PROBE_INTERVAL_MS, signal)

@@ -97,7 +97,7 @@ function valueAs(value: unknown, type: SchemaType, schema: Schema | null): unkno
     typeof plain !== 'boolean' &&
     typeof plain !== 'string'
   ) {
-    throw new DataError(`Cast cannot change ${kindOf(value)} to ${type}`)
+    throw new DataError(`Cast cannot convert ${kindOf(value)} to ${type}`)
   }
   if (type === 'boolean') {
     return typeof plain === 'string' ? plain.toLowerCase() === 'true' : Boolean(Math.trunc(Number(plain)))
@@ -112,7 +112,7 @@ function timeOf(date: Date, schema: Schema | null): number {
 }
 
 function stringOf(value: unknown, schema: Schema | null): string {
-  if (isFields(value) || Array.isArray(value)) throw new DataError(`Cast cannot change ${kindOf(value)} to a string`)
+  if (isFields(value) || Array.isArray(value)) throw new DataError(`Cast cannot convert ${kindOf(value)} to a string`)
   if (!(value instanceof Date)) return textOf(null, value)
   const iso = value.toISOString()
   if (schema?.name === LogicalType.date) return iso.slice(0, 10)

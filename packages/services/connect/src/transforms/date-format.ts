@@ -20,7 +20,9 @@ export function dateFormat(pattern: string): DateFormat {
     read: (text) => {
       // CHAR columns are padded with spaces.
       const instant = compiled.parse(text) ?? compiled.parse(text.trimEnd())
-      if (instant === null) throw new DataError(`the time ${JSON.stringify(text)} does not have the form ${pattern}`)
+      if (instant === null) {
+        throw new DataError(`the time ${JSON.stringify(text)} does not match the pattern ${pattern}`)
+      }
       return new Date(instant.epochMs)
     },
   }

@@ -58,7 +58,7 @@ function insertionsOf(values: Config<typeof config>): Insertion[] {
     throw new ConfigError('InsertField has no field to insert. Set for example `timestamp.field`')
   }
   if (values['static.field'] !== null && values['static.value'] === null) {
-    throw new ConfigError('`static.field` of InsertField needs `static.value`')
+    throw new ConfigError('`static.field` of InsertField requires `static.value`')
   }
   return sources.map((source) => {
     const spec = values[`${source}.field`]!

@@ -32,11 +32,13 @@ function maskValue(value: unknown, replacement: string | null): unknown {
   if (typeof value === 'string') return replacement ?? ''
   if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal) {
     const number = Number(replacement ?? 0)
-    if (Number.isNaN(number)) throw new DataError(`a number cannot become ${JSON.stringify(replacement)}`)
+    if (Number.isNaN(number)) {
+      throw new DataError(`the replacement ${JSON.stringify(replacement)} is not a valid number`)
+    }
     return number
   }
   if (replacement !== null) {
-    throw new DataError(`only strings and numbers can have a replacement, and not ${kindOf(value)}`)
+    throw new DataError(`only strings and numbers can have a replacement, not ${kindOf(value)}`)
   }
   if (typeof value === 'boolean') return false
   if (value instanceof Date) return new Date(0)

@@ -15,7 +15,7 @@ export const setSchemaMetadata: readonly TransformationType[] = keyValueTransfor
   config,
   ({ 'schema.name': name, 'schema.version': version, [USE_DEFAULTS]: defaults }) => {
     if (name === null && version === null) {
-      throw new ConfigError('SetSchemaMetadata needs `schema.name` or `schema.version`')
+      throw new ConfigError('SetSchemaMetadata requires `schema.name` or `schema.version`')
     }
     const changed = oncePerSchema((schema) => ({
       ...schema,
@@ -24,7 +24,7 @@ export const setSchemaMetadata: readonly TransformationType[] = keyValueTransfor
     }))
     return ({ schema, value }) => {
       if (schema === null && (value ?? null) !== null) {
-        throw new DataError('SetSchemaMetadata needs a record with a schema')
+        throw new DataError('SetSchemaMetadata requires a record with a schema')
       }
       const isStruct = schema?.type === 'struct' && (value ?? null) !== null
       const filled = isStruct ? structFields(schema, value, 'SetSchemaMetadata', defaults) : value

@@ -54,7 +54,7 @@ export const timestampConverter: readonly TransformationType[] = keyValueTransfo
     const target = targetOf(values)
     const schemaOf = (schema: Schema): Schema => {
       if (!TIMES.has(schema.name) && schema.type !== 'string' && schema.type !== 'int64') {
-        throw new DataError(`TimestampConverter needs a time, a string or an int64, and not ${schema.type}`)
+        throw new DataError(`TimestampConverter requires a time, a string or an int64, not ${schema.type}`)
       }
       const changed = SCHEMAS[values['target.type']]!
       return schema.optional === true ? optional(changed) : changed
@@ -82,7 +82,9 @@ export const timestampConverter: readonly TransformationType[] = keyValueTransfo
 
 function targetOf(values: Config<typeof config>): (value: unknown) => unknown {
   const { format, 'target.type': type } = values
-  if (type === 'string' && format.trim() === '') throw new ConfigError('TimestampConverter needs `format` for strings')
+  if (type === 'string' && format.trim() === '') {
+    throw new ConfigError('TimestampConverter requires `format` for strings')
+  }
   const formatter = format.trim() === '' ? null : dateFormat(format)
   const unit = NANOS[values['unix.precision']]!
   return (value) => (value === null ? null : convertDate(type, dateOf(value, formatter, unit), formatter, unit))
@@ -93,8 +95,8 @@ function dateOf(value: unknown, formatter: DateFormat | null, unit: bigint): Dat
   if (typeof value === 'bigint' || Number.isSafeInteger(value)) {
     return new Date(Number((BigInt(value as number | bigint) * unit) / NANOS_PER_MS))
   }
-  if (typeof value !== 'string') throw new DataError(`TimestampConverter needs a time, and not ${kindOf(value)}`)
-  if (formatter === null) throw new DataError('TimestampConverter needs `format` to read a string')
+  if (typeof value !== 'string') throw new DataError(`TimestampConverter requires a time, not ${kindOf(value)}`)
+  if (formatter === null) throw new DataError('TimestampConverter requires `format` to read a string')
   return formatter.read(value)
 }
 

@@ -105,7 +105,7 @@ it('S50: with authentication, connectors reach only the allowed addresses', asyn
     { ...users, 'value.converter.schema.registry.url': `http://${inner}` },
   ]
   await Promise.all(configs.map((config) => expectFailure(config, `may not reach ${inner}`)))
-  await expectFailure({ ...sink, 'http.url': `http://${allowed}/away` }, 'follows no redirect')
+  await expectFailure({ ...sink, 'http.url': `http://${allowed}/away` }, 'does not follow redirects')
   await connectors.put('good', { ...sink, 'http.url': `http://${allowed}` }, null, true)
   await vi.waitFor(() => expect(seen).toEqual(['allowed']), WAIT)
 })

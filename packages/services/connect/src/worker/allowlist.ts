@@ -83,7 +83,7 @@ export function allowedPath(path: string): string {
   ) {
     return real
   }
-  throw new ConfigError(`connectors may not use ${path}: it is not in ${PATHS_CONFIG} in the settings of the worker`)
+  throw new ConfigError(`connectors may not use ${path}: it is not in ${PATHS_CONFIG} in the worker's settings`)
 }
 
 /** Checks a path setting against the allowlist. Returns the error by setting name. */
@@ -114,7 +114,9 @@ function resolveRealPath(given: string): string | null {
 function parseAddress(entry: string): NonNullable<Scope['addresses']>[number] {
   const [, host, port] = ADDRESS.exec(entry.toLowerCase()) ?? []
   if (host === undefined) {
-    throw new ConfigError(`${ADDRESSES_CONFIG} has "${entry}". Write HOST, HOST:PORT, *.DOMAIN or *`)
+    throw new ConfigError(
+      `${ADDRESSES_CONFIG} contains the invalid entry "${entry}". Expected HOST, HOST:PORT, *.DOMAIN or *`,
+    )
   }
   return { host: host.replace(/^\[|\]$/g, ''), port: port === undefined ? null : Number(port) }
 }
@@ -132,9 +134,7 @@ function checkConnect({ addresses }: Scope, args: readonly unknown[]): void {
     allowed.startsWith('*') ? name.endsWith(allowed.slice(1)) && !name.includes('\0') : name === allowed
   if (addresses?.some((one) => hasName(one.host) && (one.port === null || one.port === Number(port))) !== false) return
   const shown = `${name}:${Number(port)}`
-  throw new ConfigError(
-    `connectors may not reach ${shown}: it is not in ${ADDRESSES_CONFIG} in the settings of the worker`,
-  )
+  throw new ConfigError(`connectors may not reach ${shown}: it is not in ${ADDRESSES_CONFIG} in the worker's settings`)
 }
 
 /** A socket does not reveal the target of an HTTP request: it may lead to a proxy, or be open already. */

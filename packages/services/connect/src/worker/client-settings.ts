@@ -41,7 +41,7 @@ const ASSIGNORS: ReadonlyMap<string, string> = new Map(
 const assignors = list('The assignors for the `classic` protocol.', {
   ...unset,
   check: (names: readonly string[]) =>
-    names.every((one) => ASSIGNORS.has(one)) ? null : `The assignors are ${[...ASSIGNORS.keys()].join(', ')}`,
+    names.every((one) => ASSIGNORS.has(one)) ? null : `Valid assignors: ${[...ASSIGNORS.keys()].join(', ')}`,
 })
 
 /** Setting any of these gives the task its own connections. */
@@ -148,7 +148,7 @@ function client(role: Role, config: ConfigDef, others: readonly OtherSettings[])
   const shared = [
     TUNING,
     noEffect("The worker's own setting applies.", ['connections.max.idle.ms']),
-    refused('The worker runs no Java classes.', ['security.providers']),
+    refused('The worker cannot run Java classes.', ['security.providers']),
     noEffect('The worker runs no interceptors.', ['confluent.monitoring.interceptor.*']),
     noEffect("The worker's config providers resolve references.", ['config.providers']),
     refused("Tasks use the worker's TLS settings. The worker configuration may repeat them with the same values.", [
@@ -174,7 +174,7 @@ export const clients: Readonly<Record<Role, Plugin>> = {
     ]),
     refused("Records are partitioned by key, as with Apache Kafka's default partitioner.", ['partitioner.class']),
     refused('Remove the key with a transformation.', ['partitioner.ignore.keys'], ['false']),
-    refused('The worker runs no Java classes.', ['interceptor.classes'], [`${MONITORING}ProducerInterceptor`]),
+    refused('The worker cannot run Java classes.', ['interceptor.classes'], [`${MONITORING}ProducerInterceptor`]),
     refused('Set a converter.', ['key.serializer', 'value.serializer'], [`${BYTES}Serializer`]),
     refused('The worker manages transactions.', ['transactional.id', 'transaction.two.phase.commit.enable'], ['false']),
   ]),
@@ -183,7 +183,7 @@ export const clients: Readonly<Record<Role, Plugin>> = {
     noEffect('The broker uses its default assignor.', ['group.remote.assignor']),
     refused('The worker commits when the sink has stored the records.', ['enable.auto.commit'], ['false']),
     refused('List the topic in `topics`.', ['exclude.internal.topics'], ['true']),
-    refused('The worker runs no Java classes.', ['interceptor.classes'], [`${MONITORING}ConsumerInterceptor`]),
+    refused('The worker cannot run Java classes.', ['interceptor.classes'], [`${MONITORING}ConsumerInterceptor`]),
     refused('Set a converter.', ['key.deserializer', 'value.deserializer'], [`${BYTES}Deserializer`]),
   ]),
   admin: client('admin', {}, [refused('A task uses the brokers of its worker.', ['bootstrap.controllers'])]),

@@ -30,11 +30,11 @@ export class Loggers {
   set(name: string, level: string): string[] {
     const levels = this.#levels
     if (levels === undefined) throw new ConfigError("This worker's log level cannot be changed")
-    if (!LogLevels.isLevel(level)) throw new ConfigError('There is no such log level')
+    if (!LogLevels.isLevel(level)) throw new ConfigError('Unknown log level')
     if (!levels.has(name)) {
       if (name.length > MAX_NAME_LENGTH || this.names.length >= MAX_LOGGERS) {
         throw new ConfigError(
-          `A worker has at most ${MAX_LOGGERS} loggers, with names of ${MAX_NAME_LENGTH} characters`,
+          `A worker supports at most ${MAX_LOGGERS} loggers, with names of up to ${MAX_NAME_LENGTH} characters`,
         )
       }
       levels.add(name)

@@ -103,7 +103,7 @@ export class OffsetStore {
   #apply(key: string, value: string | null): void {
     const [connector, partition] = parseJson(key) as [string, Fields]
     if (typeof connector !== 'string' || !isFields(partition)) {
-      throw new Error('the key is not a connector with a partition')
+      throw new Error('the offset key does not consist of a connector name and a partition')
     }
     const offset = value === null ? null : (parseJson(value) as Fields)
     this.#offsets.set(canonicalJson([connector, partition]), { key, connector, partition, offset })

@@ -125,10 +125,12 @@ export function checkSections(sections: readonly Section[], props: Props): Setti
 /** The warning for a setting of a section that does not exist. */
 function unusedSettingWarning(name: string, props: Props): string | null {
   const converter = CONVERTERS.find((one) => name.startsWith(`${one}.`) && props[one] === undefined)
-  if (converter !== undefined) return `The setting ${name} has no effect, because ${converter} is not set beside it.`
+  if (converter !== undefined) {
+    return `The setting ${name} has no effect, because ${converter} is not set in the same configuration.`
+  }
   const [, start, step] = /^(transforms|predicates|topic\.creation(?!\.default\.))\.([^.]+)\./.exec(name) ?? []
   if (start === undefined) return null
   const setting = start === 'topic.creation' ? 'topic.creation.groups' : start
   if (parseAliases(props, setting).some((one) => name.startsWith(`${start}.${one}.`))) return null
-  return `The setting ${name} has no effect, because the list ${setting} does not have ${step}.`
+  return `The setting ${name} has no effect, because the list ${setting} does not contain ${step}.`
 }

@@ -149,7 +149,7 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
     'status.storage.*',
   ]),
   TUNING,
-  refused('The worker runs no Java classes.', ['security.providers']),
+  refused('The worker cannot run Java classes.', ['security.providers']),
   noEffect('The worker runs no Java classes. `--connector` loads custom connectors.', [
     'plugin.path',
     'plugin.discovery',

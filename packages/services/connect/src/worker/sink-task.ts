@@ -365,7 +365,7 @@ class WorkerSinkTask {
       }
       await this.#commit()
     } catch (error) {
-      const message = 'a sink could not commit its last records, so another task writes them again'
+      const message = 'a sink could not commit its last records, so another task will write them again'
       const details = { connector: this.#task.connector, error: (this.#redactSinkError(error) as Error).message }
       this.#host.logger.log('warn', message, details)
     }

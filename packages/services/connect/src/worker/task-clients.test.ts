@@ -115,7 +115,9 @@ it('a worker accepts a typical Apache Kafka file, and refuses settings that it w
   const source = (worker: Props, props: Props) => () => checkConnectorConfig(hostOf(worker), fileSource, props)
   expect(source({}, { 'exactly.once.support': 'required' })).toThrow('exactly-once')
   expect(source({ 'topic.creation.enable': 'false' }, { 'topic.creation.default.partitions': '2' })).toThrow('Create')
-  expect(source({}, { 'topic.creation.big.partitions': '2' })()).toEqual([expect.stringContaining('does not have big')])
+  expect(source({}, { 'topic.creation.big.partitions': '2' })()).toEqual([
+    expect.stringContaining('does not contain big'),
+  ])
 })
 
 it.each([

@@ -112,7 +112,7 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
   const username = options?.get('username')
   const password = options?.get('password')
   if (username === undefined || password === undefined) {
-    throw new ConfigError('Write sasl.jaas.config as MODULE required username="NAME" password="PASSWORD";')
+    throw new ConfigError('sasl.jaas.config must have the form MODULE required username="NAME" password="PASSWORD";')
   }
   const unsupported = unsupportedJaas(entry)
   if (unsupported !== null) throw new ConfigError(`sasl.jaas.config ${unsupported}`)
@@ -164,7 +164,9 @@ export function validateClientSettings(
   if (differs('sasl.mechanism') && own['sasl.jaas.config'] === undefined) {
     problems.push(['sasl.mechanism', "A mechanism other than the worker's also requires sasl.jaas.config"])
   }
-  if (own['group.id']?.trim() === worker['group.id']) problems.push(['group.id', 'This is the group of the workers'])
+  if (own['group.id']?.trim() === worker['group.id']) {
+    problems.push(['group.id', 'This group id is reserved for the workers'])
+  }
   try {
     saslOf(all, workerProps)
   } catch (error) {

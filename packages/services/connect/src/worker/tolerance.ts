@@ -45,7 +45,7 @@ export function withoutSecrets(error: StageError): StageError {
     ? new RetriableError(
         `a temporary failure${hint}. The details are hidden, because records have encrypted or tagged data`,
       )
-    : new DataError(`the record has failed${hint}. The details are hidden, because it has encrypted or tagged data`)
+    : new DataError(`the record failed${hint}. The details are hidden, because it has encrypted or tagged data`)
   return new StageError(stage, hidden, transformation)
 }
 
@@ -102,7 +102,7 @@ export class Tolerance {
   drop(error: StageError, where: object): void {
     if (this.#config['errors.log.enable']) {
       const details = this.#config['errors.log.include.messages'] ? where : {}
-      this.#host.logger.log('error', 'a record failed', {
+      this.#host.logger.log('error', 'failed to process a record', {
         connector: this.#connector,
         stage: error.stage,
         error: error.message,

@@ -54,7 +54,7 @@ interface ConnectorHost extends TaskHost {
 }
 
 const RESTART_BACKOFF_RANGE_MS = [1000, 60_000] as const
-const HIDDEN_TRACE = 'The reason is in the log of the worker. Here it could show the value of a reference.'
+const HIDDEN_TRACE = "See the worker's log for the reason, which could reveal a value from a config provider."
 
 /** The name of a connector, or of one of its tasks. */
 export function unitName(connector: string, task: TaskNumber): string {
@@ -137,7 +137,7 @@ export class Worker {
     const logger = options.logger.child('connect')
     const cluster = { kafka, worker: config, workerProps: props }
     for (const warning of checkWorkerConfig(cluster)) {
-      logger.log('warn', 'a setting of the worker has no effect', { warning })
+      logger.log('warn', 'a worker setting has no effect', { warning })
     }
     const allowlist = new Allowlist(
       config,
@@ -175,7 +175,7 @@ export class Worker {
   /** null if the worker is a member of its group, and so can run connectors. Otherwise the reason why it cannot. */
   notReady(): string | null {
     const problem = this.#runsConnectors ? this.#group.problem : 'it was started with --no-connectors'
-    return problem === null ? null : `this worker runs no connectors, because ${problem}`
+    return problem === null ? null : `this worker is not running any connectors, because ${problem}`
   }
 
   /** Whether the connector or task is assigned to this worker. */
@@ -242,7 +242,7 @@ export class Worker {
         resolved = await this.resolve(config)
         host = this.#hostFor(config, resolved)
         for (const warning of checkConnectorConfig(this.host, connector, resolved)) {
-          host.logger.log('warn', 'a setting of a connector has no effect', { connector: name, warning })
+          host.logger.log('warn', 'a connector setting has no effect', { connector: name, warning })
         }
       }
       const taskConfigs =
@@ -326,7 +326,10 @@ export class Worker {
       if (reason === lastReason || signal.aborted) return
       lastReason = reason
       if (reason !== null) {
-        host.logger.log('warn', 'a connector retries', { connector: name, reason: hidePasswords(reason) })
+        host.logger.log('warn', 'a connector is retrying after a failure', {
+          connector: name,
+          reason: hidePasswords(reason),
+        })
       }
       void this.#reportStatus(
         name,
@@ -369,7 +372,7 @@ export class Worker {
   /** An error may contain a resolved secret in any form, so the status omits the trace if the config has references. */
   async #fail(connector: string, task: TaskNumber, why: unknown, host: ConnectorHost): Promise<void> {
     const { message, stack = message } = why instanceof Error ? why : { message: String(why) }
-    host.logger.log('error', 'a connector has failed', {
+    host.logger.log('error', 'a connector failed', {
       connector: unitName(connector, task),
       error: hidePasswords(message),
     })

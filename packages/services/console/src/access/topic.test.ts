@@ -45,7 +45,7 @@ it('allows everyone to use a topic only while it has no ACL', () => {
   expect(lines(topicAccess(acls, SETTINGS, 'orders')).at(-1)).toBe('User:* * delete')
   expect(topicAccess(acls, SETTINGS, 'payments').users.at(-1)!.write).toMatchObject({
     isAllowed: true,
-    reason: 'no rule about it',
+    reason: 'no rules for the resource',
   })
   expect(topicAccess(acls, null, 'payments').knowsSuperUsers).toBe(false)
 })

@@ -114,7 +114,7 @@ export const accessRoutes: readonly Route[] = [
       const name = call.path['user']!
       const { users } = call.kafka.admin()
       const found = (await users.list()).find((user) => user.name === name)
-      if (found === undefined) throw new ApiError(404, 'RESOURCE_NOT_FOUND', `there is no user "${name}"`)
+      if (found === undefined) throw new ApiError(404, 'RESOURCE_NOT_FOUND', `user "${name}" does not exist`)
       for (const { mechanism } of found.credentials) await users.delete(name, mechanism)
       return await completeChange(call, 'user deleted', { name })
     },

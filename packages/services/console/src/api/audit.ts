@@ -39,7 +39,7 @@ export const auditRoutes: readonly Route[] = [
     run: async ({ kafka, brokers, clock, path, query, signal }): Promise<TopicUsage> => {
       const days = Number(query.get('days') ?? 7)
       if (!(days > 0 && days <= 3660)) {
-        throw new ApiError(400, 'INVALID_REQUEST', 'days must be above 0, and at most 3660')
+        throw new ApiError(400, 'INVALID_REQUEST', 'days must be greater than 0 and at most 3660')
       }
       const auditTopic = brokers === null ? await auditTopicOf(kafka) : brokers.self.auditTopic
       if (auditTopic === null) return { uses: null, warnings: [] }

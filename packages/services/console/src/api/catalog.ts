@@ -38,7 +38,7 @@ export const catalogRoutes: readonly Route[] = [
       const topic = path['topic']!
       const entry = entryOf(body)
       if ((await topicRights(kafka, topic)).isMissing) {
-        throw new ApiError(404, 'NOT_FOUND', `There is no topic ${topic}.`)
+        throw new ApiError(404, 'NOT_FOUND', `Topic ${topic} does not exist.`)
       }
       await writeCatalog(kafka, topic, entry)
       logger.log('info', 'console: catalog entry changed', { topic })

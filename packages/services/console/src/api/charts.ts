@@ -46,7 +46,7 @@ async function charts(call: Call): Promise<Charts> {
   const base = { time: clock.now(), spanMs, brokers: ids }
   if (brokers === null) return { ...base, series: null, silent: [] }
   const chosen = query.has('broker') ? parseNumber(query.get('broker')!, 'the id of a broker') : null
-  if (chosen !== null && !ids.includes(chosen)) throw new ApiError(404, 'NOT_FOUND', `there is no broker ${chosen}`)
+  if (chosen !== null && !ids.includes(chosen)) throw new ApiError(404, 'NOT_FOUND', `broker ${chosen} not found`)
   const own = await ownCharts(brokers, cluster.clusterId, spanMs)
   const { known } = await brokers.gather(cluster, `${OWN_PATH}?span=${span}`, own, signal)
   const requested = chosen === null ? ids : [chosen]

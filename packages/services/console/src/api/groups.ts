@@ -154,7 +154,7 @@ const DEAD_LETTER_TOPIC_CONFIG = 'errors.deadletterqueue.topic.name'
 function requireGroup(snapshot: ClusterSnapshot, id: string): GroupState {
   const group = snapshot.groups.get(id)
   if (group !== undefined) return group
-  if (snapshot.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `there is no group "${id}"`)
+  if (snapshot.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `group "${id}" does not exist`)
   throw new ApiError(503, 'COORDINATOR_NOT_AVAILABLE', `the group "${id}" may be on an unresponsive broker`)
 }
 

@@ -48,7 +48,7 @@ export const moveRoutes: readonly Route[] = [
       // A cluster before 4.0 does not list a broker that is down, but its partitions still name it.
       const known = new Set([...brokers.map(({ id }) => id), ...partitions.flatMap(({ replicas }) => replicas)])
       if (drain !== null && !(/^\d+$/.test(drain) && known.has(Number(drain)))) {
-        throw new ApiError(404, 'NOT_FOUND', `There is no broker "${drain}". Known brokers: ${[...known].join(', ')}.`)
+        throw new ApiError(404, 'NOT_FOUND', `Broker "${drain}" not found. Known brokers: ${[...known].join(', ')}.`)
       }
       const moves = drain === null ? planRebalance(alive, partitions) : planDrain(alive, partitions, Number(drain))
       return summarizePlan(brokers, partitions, moves)

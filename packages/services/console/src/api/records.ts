@@ -150,7 +150,7 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
     signal,
   }
   if (start === 'live') {
-    if (isUntruncated) throw new ApiError(400, 'INVALID_REQUEST', 'An export must end, so `start` cannot be `live`')
+    if (isUntruncated) throw new ApiError(400, 'INVALID_REQUEST', '`start` cannot be `live` for an export')
     yield* releasingSent(tail(leaders, clock, options, partition), options)
     return
   }

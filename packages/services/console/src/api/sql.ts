@@ -150,7 +150,7 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
   const { statements: script, unmask, mayDelete } = validateInput(Script, call.body)
   const { offsetInScript, parseStatements } = await import('../sql/script.ts')
   const statements = await call.cpu.run(() => parseStatements(script))
-  if (statements.length === 0) throw new ApiError(400, 'INVALID_REQUEST', 'Write a statement, such as: show topics')
+  if (statements.length === 0) throw new ApiError(400, 'INVALID_REQUEST', 'Enter a statement, such as: show topics')
   if (statements.slice(0, -1).some(({ type }) => type === 'select')) {
     throw new ApiError(400, 'INVALID_REQUEST', 'The page shows one result, so only the last statement can be a select')
   }
@@ -221,7 +221,7 @@ async function* execute(
     else properties[statement.name] = statement.value
   } else if (entity?.rows === undefined) {
     // The statement is not logged, because it may contain record values.
-    logger.log('info', 'console: SQL statement run', { statement: statement.type })
+    logger.log('info', 'console: SQL statement executed', { statement: statement.type })
     watcher.invalidate()
   }
   yield progressOfEntity(entity)

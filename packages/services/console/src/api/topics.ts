@@ -179,7 +179,7 @@ function loadOf(topic: TopicState, { time }: ClusterSnapshot, { history, partiti
 
 export function requireTopic(snapshot: ClusterSnapshot, name: string): TopicState {
   const topic = snapshot.topics.get(name)
-  if (topic === undefined) throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`)
+  if (topic === undefined) throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic "${name}" does not exist`)
   return topic
 }
 

@@ -68,7 +68,7 @@ async function existingTopic({ kafka, path, signal }: Call): Promise<string> {
   const { failed } = await partial(kafka.admin().topics.describe(topic, { signal }))
   for (const error of failed.values()) {
     if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
-    throw new ApiError(404, error.code, `There is no topic "${topic}". Check the name, or create the topic first`)
+    throw new ApiError(404, error.code, `Topic "${topic}" does not exist. Check the name, or create the topic first`)
   }
   return topic
 }
@@ -113,7 +113,7 @@ function valuesOf(body: Body, size: number): ValueRequest[] {
   const copies = body.copies ?? 1
   if (copies < 1 || copies > MAX_RECORDS) throw invalid(`\`copies\` must be from 1 to ${MAX_RECORDS}`)
   if (body.madeUp && (body.schemaId === null || body.value !== null)) {
-    throw invalid('`madeUp` needs a `schemaId` and no `value`')
+    throw invalid('`madeUp` requires a `schemaId` and no `value`')
   }
   const text = body.value
   const values = body.eachLine ? linesOf(text ?? '') : [{ text, name: 'The value' }]
@@ -200,5 +200,5 @@ function recordOf(body: Body, value: string | null, number: number, now: number)
 
 function fromBase64(field: string, text: string): Buffer {
   if (isBase64(text)) return Buffer.from(text, 'base64')
-  throw invalid(`\`${field}\` is not base64`)
+  throw invalid(`\`${field}\` is not valid base64`)
 }

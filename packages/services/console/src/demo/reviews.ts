@@ -44,7 +44,7 @@ export class Reviews {
   async run(admin: Admin, producer: Producer, end: AbortSignal): Promise<void> {
     const reason = await this.#unavailableReason()
     if (reason !== null) {
-      this.#logger.log('info', 'console: the demo runs without schemas', { reason })
+      this.#logger.log('info', 'console: the demo is running without schemas', { reason })
       return
     }
     if (end.aborted) return
@@ -79,7 +79,7 @@ export class Reviews {
       await this.#registry.request('numbers', 'DELETE', `/subjects/${SUBJECT}${step}`).catch((error: SchemaError) => {
         if (error.status === NOT_FOUND) return
         const details = { subject: SUBJECT, error: error.message }
-        this.#logger.log('warn', 'console: the schema of the demo was not deleted', details)
+        this.#logger.log('warn', "console: failed to delete the demo's schema", details)
       })
     }
     return [TOPIC]
@@ -90,7 +90,7 @@ export class Reviews {
     try {
       const { schema } = await this.#registry.request('version', 'GET', `/subjects/${SUBJECT}/versions/latest`)
       // An earlier demo may have had no time to delete its subject.
-      return schema.includes(SCHEMA_DOC) ? null : `somebody else has registered ${SUBJECT}`
+      return schema.includes(SCHEMA_DOC) ? null : `another client has registered ${SUBJECT}`
     } catch (error) {
       const { status, message } = error as SchemaError
       return status === NOT_FOUND ? null : message

@@ -81,7 +81,7 @@ export class Shop {
     shop.#ship()
     shop.#analyse()
     if (unavailableReason === null) shop.#label()
-    else logger.log('warn', 'console: the demo runs without its share group', { reason: unavailableReason })
+    else logger.log('warn', 'console: the demo is running without its share group', { reason: unavailableReason })
     shop.#report()
     if (registry !== null) shop.#review(registry)
     return shop
@@ -108,7 +108,7 @@ export class Shop {
     )
     for (const [name, { code, message }] of [...topics.failed, ...groups.failed]) {
       if (code === 'GROUP_ID_NOT_FOUND' || code === 'UNKNOWN_TOPIC_OR_PARTITION') continue
-      this.#logger.log('warn', 'console: a topic or group of the demo was not deleted', { name, error: message })
+      this.#logger.log('warn', 'console: failed to delete a demo topic or group', { name, error: message })
     }
     await first!.close()
   }
@@ -193,7 +193,7 @@ export class Shop {
     } catch {
       // Logged below.
     }
-    this.#logger.log('warn', 'console: the demo skips a record that is not a payment', {
+    this.#logger.log('warn', 'console: the demo skipped a record that is not a payment', {
       topic: name,
       partition,
       offset,

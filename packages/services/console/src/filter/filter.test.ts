@@ -98,7 +98,7 @@ it('a value that is not JSON is a string', () => {
 })
 
 it.each([
-  ["status = 'failed", "The quote ' is not closed"],
+  ["status = 'failed", "Unterminated quote '"],
   ['status = "failed"', "single quotes, 'failed'"],
   ['status == "failed" && total > 5', 'A filter is an SQL condition'],
   ['status >', 'Expected an expression'],

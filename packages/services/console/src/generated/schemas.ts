@@ -2592,7 +2592,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "no literal rule"
           },
           {
-            "const": "no rule about it"
+            "const": "no rules for the resource"
           },
           {
             "const": "super user"
@@ -2716,7 +2716,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "no literal rule"
           },
           {
-            "const": "no rule about it"
+            "const": "no rules for the resource"
           },
           {
             "const": "super user"

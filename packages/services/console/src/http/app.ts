@@ -62,7 +62,11 @@ export function consoleApp(routes: readonly Route[], createContext: (rights: Rig
     })
   }
   app.all('/api/*', ({ req }) => {
-    throw new ApiError(404, 'NOT_FOUND', `there is no ${req.method} ${req.path}; /api/openapi.json lists all calls`)
+    throw new ApiError(
+      404,
+      'NOT_FOUND',
+      `no route for ${req.method} ${req.path}. See /api/openapi.json for the available endpoints`,
+    )
   })
   app.get('*', ({ req }) => sendPage(req.path))
   app.notFound(() => respond(405, 'text/plain', 'only GET and HEAD\n'))

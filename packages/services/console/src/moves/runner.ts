@@ -55,7 +55,7 @@ export class ReassignmentRunner {
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
       change({ state: 'failed', error: message })
-      this.#logger.log('warn', 'console: moving partitions has failed', { error: message })
+      this.#logger.log('warn', 'console: failed to move partitions', { error: message })
     }
     this.#running = null
   }

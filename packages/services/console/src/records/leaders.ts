@@ -107,7 +107,11 @@ export class Leaders {
     await this.#refresh(topic)
     const last = (this.#kafka.engine.metadata.topic(topic)?.partitions.length ?? Infinity) - 1
     if (partition > last) {
-      throw new ApiError(404, 'NOT_FOUND', `there is no partition ${partition}. The last one of "${topic}" is ${last}`)
+      throw new ApiError(
+        404,
+        'NOT_FOUND',
+        `partition ${partition} does not exist. The partitions of "${topic}" are 0 to ${last}`,
+      )
     }
   }
 

@@ -70,7 +70,9 @@ export async function rangesOf(
         const { groups } = await watcher.latest()
         const lag = groups.get(at)?.lag ?? []
         const found = new Map(lag.flatMap((one) => (one.topic === topic ? [[one.partition, one.committed ?? 0]] : [])))
-        if (found.size === 0) throw new ApiError(404, 'NOT_FOUND', `the group ${at} does not read ${topic}`)
+        if (found.size === 0) {
+          throw new ApiError(404, 'NOT_FOUND', `the group ${at} has no committed offsets for ${topic}`)
+        }
         return (one) => found.get(one) ?? null
       }
       default:

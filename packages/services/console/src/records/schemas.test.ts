@@ -105,7 +105,7 @@ it('reports the reason on the first request if no registry is running', async ()
   const { url, kafka } = await openConsole(['orders'])
   await kafka.producer().send('orders', { value: Buffer.from('00000000070a', 'hex') })
   const { value } = (await (await fetch(`${url}/api/topics/orders/records/0/0`)).json()) as WholeRecord
-  expect(value!.problem).toContain('does not respond')
+  expect(value!.problem).toContain('is not responding')
 })
 
 async function lastLine(url: string, query: string): Promise<FoundRecords> {

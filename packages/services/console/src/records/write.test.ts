@@ -56,7 +56,7 @@ it('refuses a value that is not base64, and does not write other bytes', async (
   const body = JSON.stringify({ value: '{"total":5}', base64: ['value'] })
   const headers = { 'content-type': 'application/json' }
   const answer = await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers, body })
-  expect(await answer.json()).toMatchObject({ error: { message: '`value` is not base64' } })
+  expect(await answer.json()).toMatchObject({ error: { message: '`value` is not valid base64' } })
 })
 
 async function post(url: string, topic: string, body: object): Promise<{ status: number; answer: unknown }> {
@@ -69,7 +69,7 @@ it('refuses a topic that does not exist, and does not create it', async () => {
   const { url, kafka } = await openConsole([])
   expect(await post(url, 'oders', { value: 'a' })).toMatchObject({
     status: 404,
-    answer: { error: { message: 'There is no topic "oders". Check the name, or create the topic first' } },
+    answer: { error: { message: 'Topic "oders" does not exist. Check the name, or create the topic first' } },
   })
   expect(await kafka.admin().topics.list()).toEqual([])
 })

@@ -134,8 +134,9 @@ export class Subjects {
   /** With null, the subject gets the level of the registry. Its other settings stay. */
   async setLevel(subject: string, level: string | null): Promise<void> {
     const path = `/config/${encodeURIComponent(subject)}`
-    if (level !== null)
+    if (level !== null) {
       return void (await this.#registry.request('changedLevel', 'PUT', path, { compatibility: level }))
+    }
     const { compatibilityLevel, ...others } = (await this.#find('config', 'GET', path)) ?? {}
     if (compatibilityLevel === undefined) return
     // A registry can only delete all settings of a subject.

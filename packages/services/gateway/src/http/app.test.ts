@@ -82,7 +82,7 @@ it('refuses to start with insecure settings', async () => {
   await expect(another({ cluster: { brokers: cluster.brokers, tls: { cert: 'x' } } })).rejects.toThrow('certificate')
   await expect(another({ secret: 'short' })).rejects.toThrow('32 characters')
   for (const origin of ['*', 'null', 'https://shop.example/']) {
-    await expect(another({ allowedOrigins: [origin] })).rejects.toThrow('is not an origin')
+    await expect(another({ allowedOrigins: [origin] })).rejects.toThrow('invalid origin')
   }
 })
 
@@ -115,19 +115,19 @@ it('takes a bearer token for OAUTHBEARER', async () => {
 it('names what is wrong with a request', async () => {
   const { url } = await setUp({ topics: ['a'] })
   const cases: [string, unknown, number, string][] = [
-    ['POST /topics/a/records', '{', 400, 'not JSON'],
-    ['POST /topics/a/records', [], 422, '`records` must be there'],
-    ['POST /topics/a/records', { records: [{ value: 1, keys: 1 }] }, 422, '`records.0.keys` must be left out'],
-    ['POST /topics/a/records', { records: [{}] }, 422, '`records.0.value` must be there'],
+    ['POST /topics/a/records', '{', 400, 'not valid JSON'],
+    ['POST /topics/a/records', [], 422, '`records` is required'],
+    ['POST /topics/a/records', { records: [{ value: 1, keys: 1 }] }, 422, '`records.0.keys` is not allowed'],
+    ['POST /topics/a/records', { records: [{}] }, 422, '`records.0.value` is required'],
     ['POST /topics/a/records', { records: [{ value: 1, partition: 1 }] }, 40_402, 'no partition 1'],
     [
       'POST /topics/a/records',
       `{"records":[{"value":${'['.repeat(1e5)}${']'.repeat(1e5)}}]}`,
       42_203,
-      'cannot be written',
+      'cannot be serialized as JSON',
     ],
     ['POST /topics/a/records', `[${'1,'.repeat(3e5)}1]`, 413, 'JSON values'],
-    ['POST /topics/a/records', JSON.stringify('x'.repeat(9e6)), 413, 'more than 8388608 bytes'],
+    ['POST /topics/a/records', JSON.stringify('x'.repeat(9e6)), 413, 'exceeds 8388608 bytes'],
     ['POST /topics/a/records', { records: [{ key: '\uD800', value: 1 }] }, 42_203, 'surrogate'],
     ['POST /topics/a', { records: [{ value: 'a b' }] }, 400, 'must be base64'],
     ['POST /consumers/g', { format: 'xml' }, 42_204, '`format`'],

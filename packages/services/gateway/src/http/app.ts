@@ -83,7 +83,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
       checkParameters(exchange.params, exchange.query, route.query ?? {})
       if (exchange.params['group'] !== undefined) requireUserGroup(exchange.params['group'], control)
       if (exchange.grant !== null && route.acceptsTokens !== true) {
-        throw new GatewayError(40_301, 'A token does not allow this call')
+        throw new GatewayError(40_301, 'This endpoint does not accept gateway tokens')
       }
       if (route.isAudited === true) c.env.onChange?.(`${route.method} ${route.path}`, 'GATEWAY', undefined)
       const reply = await route.handle(exchange)

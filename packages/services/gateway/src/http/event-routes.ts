@@ -71,7 +71,7 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
     const name = names[at]!
     if (isMissing) throw new GatewayError(40_401, `The topic ${name} does not exist`)
     const lacking = read.includes(name) && !mayRead ? 'READ' : write.includes(name) && !mayWrite ? 'WRITE' : null
-    if (lacking !== null) throw new GatewayError(40_301, `This needs the permission ${lacking} for the topic ${name}`)
+    if (lacking !== null) throw new GatewayError(40_301, `This request requires ${lacking} permission on topic ${name}`)
   }
   const expiresAt = clock.now() + 1000 * ttlSeconds
   const grant = { credentials: caller.credentials, read, write, keys: keys?.map(stringifyJson) ?? null, expiresAt }

@@ -20,7 +20,7 @@ export function checkParameters(path: Readonly<Record<string, string>>, query: U
   for (const name of query.keys()) {
     if (name === 'token' || Object.hasOwn(known, name)) continue
     const names = Object.keys(known).join(', ') || 'none'
-    throw new GatewayError(400, `The parameter "${name.slice(0, 100)}" is unknown. This call has: ${names}`)
+    throw new GatewayError(400, `Unknown parameter "${name.slice(0, 100)}". Valid parameters: ${names}`)
   }
 }
 
@@ -43,5 +43,5 @@ export function partitionIndex(text: string): number {
 
 export function topicName(text: string, control: ControlResources): string {
   if (TOPIC_NAME.test(text)) return requireUserTopic(text, control)
-  throw new GatewayError(40_401, 'The name of a topic has 1 to 249 letters, digits, dots, hyphens and underscores')
+  throw new GatewayError(40_401, 'A topic name must consist of 1 to 249 letters, digits, dots, hyphens and underscores')
 }

@@ -49,7 +49,7 @@ export class RequestMemory {
   reserveRecord({ key, value }: Outgoing): void {
     this.#encodedBytes += (key?.length ?? 0) + (value?.length ?? 0)
     if (this.#encodedBytes > MAX_ENCODED_BYTES) {
-      throw new GatewayError(413, `The encoded records have more than ${MAX_ENCODED_BYTES} bytes. Send fewer at once`)
+      throw new GatewayError(413, `The encoded records exceed ${MAX_ENCODED_BYTES} bytes. Send fewer at once`)
     }
     if (this.#encodedBytes > this.#reservedBytes) this.reserve(this.#encodedBytes - this.#reservedBytes)
   }

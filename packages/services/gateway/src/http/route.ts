@@ -36,9 +36,7 @@ export function fields<const E extends v.ObjectEntries>(
 ): v.GenericSchema<unknown, v.InferOutput<v.StrictObjectSchema<E, undefined>>> {
   return v.strictObject(entries, ({ expected }) => {
     if (expected === 'Object') return 'must be a JSON object'
-    return expected === 'never'
-      ? `must be left out. The fields are ${Object.keys(entries).join(', ')}`
-      : 'must be there'
+    return expected === 'never' ? `is not allowed. Valid fields: ${Object.keys(entries).join(', ')}` : 'is required'
   }) as never
 }
 

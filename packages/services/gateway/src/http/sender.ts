@@ -34,7 +34,7 @@ export async function identifySender(
   // Links, frames and images send no `Origin`. But a GET can advance a consumer, and browsers remember passwords.
   const { origin, 'sec-fetch-site': site, authorization } = request.headers
   if (origin === undefined && (site === 'cross-site' || site === 'same-site')) {
-    throw new GatewayError(403, 'Another website has sent this request')
+    throw new GatewayError(403, 'Cross-origin request rejected')
   }
   const header = parseAuthorization(authorization)
   const isInHeader = header !== null && 'bearer' in header && header.bearer.startsWith(TOKEN_PREFIX)

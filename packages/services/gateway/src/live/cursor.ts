@@ -43,7 +43,7 @@ export function parseCursor(text: string): Cursor {
     .split(';')
     .map((part) => {
       const match = text.length > MAX_CURSOR_LENGTH ? null : TOPIC.exec(part)
-      if (match === null) throw new GatewayError(400, 'The cursor is not the id of an event. Begin without it')
+      if (match === null) throw new GatewayError(400, 'The cursor is not a valid event id. Reconnect without it')
       const epochs = match[3]?.split(',').map(Number) ?? []
       const offsets = match[4]!.split(',').map(Number)
       return { name: match[1]!, id: match[2]!, offsets, epochs: offsets.map((_, partition) => epochs[partition] ?? -1) }

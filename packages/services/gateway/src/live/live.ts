@@ -57,7 +57,7 @@ export class FeedManager {
   /** Call the listener's `end` after use. Rejects with GatewayError or KafkaError. */
   async listen(caller: Caller, options: ListenOptions): Promise<Listener> {
     const names = [...new Set(options.topics)]
-    if (names.length > MAX_TOPICS) throw new GatewayError(400, `One stream has at most ${MAX_TOPICS} topics`)
+    if (names.length > MAX_TOPICS) throw new GatewayError(400, `A stream can include at most ${MAX_TOPICS} topics`)
     const cursor = options.cursor === null ? null : parseCursor(options.cursor)
     if (cursor !== null && String(cursor.topics.map(({ name }) => name).sort()) !== String(names.toSorted())) {
       throw new GatewayError(400, 'The cursor belongs to different topics. Reconnect without it')
@@ -65,7 +65,7 @@ export class FeedManager {
     const isInSnapshot = cursor?.isInSnapshot ?? options.from === 'state'
     const starts = await Promise.all(names.map((name) => startOf(caller, name, options.from, cursor, isInSnapshot)))
     if (starts.reduce((sum, { ends }) => sum + ends.length, 0) > MAX_PARTITIONS) {
-      throw new GatewayError(400, `One stream has at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
+      throw new GatewayError(400, `A stream can include at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
     }
     this.#feedQuota.check(caller, starts.filter(({ info }) => !this.#feeds.has(keyOf(caller, info))).length)
     if (caller.endReason !== null) throw caller.endReason

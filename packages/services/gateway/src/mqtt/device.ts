@@ -98,7 +98,9 @@ export class Device {
     if (refusal !== null) this.#sendReason(refusal)
     this.#wire.close()
     if (this.#will === null || refusal?.reason === Reason.stopping) return
-    const written = this.#write(this.#will).then((failure) => this.#log('the will of a device is lost', failure))
+    const written = this.#write(this.#will).then((failure) =>
+      this.#log('failed to publish an MQTT will message', failure),
+    )
     void this.#responses.runExclusive(() => written)
   }
 
@@ -121,7 +123,7 @@ export class Device {
       throw new MqttError(Reason.badAuthenticationMethod, 'Log in with a user name and a password')
     }
     if (clientId === '' && connect.clean !== true && this.#wire.version !== 5) {
-      throw new MqttError(Reason.badClientId, 'A session needs a client id')
+      throw new MqttError(Reason.badClientId, 'A session requires a client id')
     }
     this.#clientId = clientId === '' ? randomUUID() : clientId
     const credentials = name === undefined ? null : { name, password: password.toString() }
@@ -183,12 +185,12 @@ export class Device {
       this.#wire.send({ cmd: 'pingresp' })
     } else if (packet.cmd === 'subscribe') {
       const granted = packet.subscriptions.map(() => (this.#wire.version === 5 ? Reason.notPossible : 0x80))
-      const properties = this.#reasonOf('This gateway only takes messages. Read them from Kafka')
+      const properties = this.#reasonOf('This gateway does not support subscriptions. Consume the messages from Kafka')
       this.#wire.send({ cmd: 'suback', messageId, granted, properties })
     } else if (packet.cmd === 'unsubscribe') {
       this.#wire.send({ cmd: 'unsuback', messageId, granted: packet.unsubscriptions.map(() => Reason.noSubscription) })
     } else {
-      throw new MqttError(Reason.protocolError, `The packet ${packet.cmd} is not expected`)
+      throw new MqttError(Reason.protocolError, `Unexpected ${packet.cmd} packet`)
     }
     return true
   }
@@ -202,7 +204,7 @@ export class Device {
     if (packet.properties?.topicAlias !== undefined) {
       throw new MqttError(Reason.badAlias, 'Topic aliases are not supported')
     }
-    if (qos === 1 && messageId === 0) throw new MqttError(Reason.protocolError, 'QoS 1 needs a packet id')
+    if (qos === 1 && messageId === 0) throw new MqttError(Reason.protocolError, 'QoS 1 requires a packet id')
     // A PUBACK makes the device discard the message, so it is sent only for non-retriable errors.
     const getsPuback = ({ reason }: MqttError): boolean =>
       qos === 1 && this.#wire.version === 5 && reason !== Reason.busy
@@ -249,7 +251,7 @@ export class Device {
     if (!this.#isAccepted) this.#wire.send({ cmd: 'connack', sessionPresent: false, returnCode, ...reasonFields })
     else if (this.#wire.version === 5) this.#wire.send({ cmd: 'disconnect', ...reasonFields })
     // MQTT 3.1.1 cannot convey the reason, so log it.
-    if (reasonCode !== Reason.stopping) this.#log('the gateway ends the connection of a device', refusal)
+    if (reasonCode !== Reason.stopping) this.#log("closing an MQTT client's connection", refusal)
   }
 
   #reasonOf(message: string): { readonly reasonString?: string } {

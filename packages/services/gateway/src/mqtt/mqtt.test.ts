@@ -141,7 +141,7 @@ it('rejects unsupported features with a reason', async () => {
   device.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: '#', qos: 0 }] })
   expect(await device.next()).toMatchObject({
     granted: [0x83],
-    properties: { reasonString: expect.stringContaining('only takes') as string },
+    properties: { reasonString: expect.stringContaining('does not support subscriptions') as string },
   })
   for (const topic of ['no such/a', 'missing/a', 'heat/#', '..', '']) {
     device.publish(topic, 'a')
@@ -304,8 +304,8 @@ it('the first route that matches chooses the topic', () => {
   const routes = new Routes(['rooms/+/heat=heat', 'rooms/#=rooms', '+/a=b=other'])
   const names = ['rooms/küche 1/heat', 'rooms', 'rooms/a/heat/b', 'x/a=b']
   expect(names.map((name) => routes.topicOf(name))).toEqual(['heat', 'rooms', 'rooms', 'other'])
-  for (const name of ['$SYS/a=b', 'x', 'x/a=b/c']) expect(() => routes.topicOf(name)).toThrow('No route')
-  for (const route of ['a', '#/a=b', 'a+=b', 'a=b c', '=a']) expect(() => new Routes([route])).toThrow('is not a route')
+  for (const name of ['$SYS/a=b', 'x', 'x/a=b/c']) expect(() => routes.topicOf(name)).toThrow('No gateway route')
+  for (const route of ['a', '#/a=b', 'a+=b', 'a=b c', '=a']) expect(() => new Routes([route])).toThrow('invalid route')
 })
 
 it('a byte semaphore grants permits in order, and also acquires them from its parent', async () => {

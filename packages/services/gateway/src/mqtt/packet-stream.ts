@@ -39,7 +39,7 @@ export class PacketStream {
       length += (this.#buffered[at]! & 0x7f) * 128 ** (at - 1)
       if (this.#buffered[at]! < 0x80) return 1 + at + length
     }
-    throw new MqttError(Reason.malformed, 'The length of a packet has more than four bytes')
+    throw new MqttError(Reason.malformed, "The packet's remaining length field exceeds four bytes")
   }
 
   /** `size` is the result of `nextSize`. The packet has its own memory, so it keeps no larger buffer alive. */

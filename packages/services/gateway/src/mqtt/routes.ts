@@ -20,7 +20,7 @@ export class Routes {
       if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) {
         return { filter, topic: requireUserTopic(topic, DEFAULT_CONTROL_RESOURCES) }
       }
-      throw new GatewayError(400, `"${route}" is not a route: use MQTT_FILTER=TOPIC, such as rooms/+/heat=heat`)
+      throw new GatewayError(400, `invalid route "${route}": use MQTT_FILTER=TOPIC, such as rooms/+/heat=heat`)
     })
   }
 
@@ -39,7 +39,7 @@ export class Routes {
       )
     }
     const route = this.#routes.find(({ filter }) => matches(filter, levels))
-    if (route === undefined) throw new MqttError(Reason.badTopic, 'No route of the gateway matches this topic')
+    if (route === undefined) throw new MqttError(Reason.badTopic, 'No gateway route matches this topic')
     return route.topic
   }
 }

@@ -106,7 +106,10 @@ export class MqttServer {
       // The fair share of `Quota`, except that connections without a login count as free, because they can be evicted.
       const free = this.#maxConnections - this.#sockets.size + this.#unauthenticated.size
       if (caller.principal !== '' && own !== undefined && !own.has(clientId) && own.size >= free) {
-        throw new MqttError(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')
+        throw new MqttError(
+          Reason.busy,
+          'This user has too many connections to this gateway. Use more gateways, or more users',
+        )
       }
       this.#unauthenticated.delete(address, socket)
       const user = this.#users.get(caller.principal) ?? {

@@ -126,7 +126,7 @@ export class Queues {
       this.#ackWaiters.get(receipt.memberId)?.()
     } catch (error) {
       if (!(error instanceof KafkaError) || !EXPIRED_RECEIPT_ERRORS.includes(error.errorCode)) throw error
-      const message = 'The receipt is used or has expired. Records that were not acknowledged are delivered again'
+      const message = 'The receipt was already used or has expired. Unacknowledged records will be redelivered'
       throw new GatewayError(40_904, message)
     }
   }

@@ -65,7 +65,7 @@ export async function resolveWriter(caller: Caller, choice: SchemaChoice): Promi
 
 /** Throws GatewayError or SchemaError. */
 export function parseSchemaText(type: string, text: string): Schema {
-  if (text.length > MAX_SCHEMA_LENGTH) throw wrongSchema(`has more than ${MAX_SCHEMA_LENGTH} characters`)
+  if (text.length > MAX_SCHEMA_LENGTH) throw wrongSchema(`exceeds ${MAX_SCHEMA_LENGTH} characters`)
   return withBudget('parsing the schema', () => formats[type]!.parse(text, []))
 }
 
@@ -103,7 +103,7 @@ export async function encodeWith(
       encodeJsonText(stringifyJson(isAvroJson ? fromAvroJson(known.schema, value) : value), id, known),
     )
   } catch (error) {
-    throw new GatewayError(42_203, `The ${part} does not fit the schema ${id}: ${reasonOf(error)}`)
+    throw new GatewayError(42_203, `The ${part} does not match the schema ${id}: ${reasonOf(error)}`)
   }
   return await caller.cpu.run(() => bytesToSend(registryOf(caller), unsent, { topic, part, subject }))
 }
@@ -125,7 +125,7 @@ export function jsonBytes(value: unknown): Buffer {
   try {
     return Buffer.from(stringifyJson(value))
   } catch (error) {
-    throw new GatewayError(42_203, `The JSON cannot be written: ${reasonOf(error)}`)
+    throw new GatewayError(42_203, `The value cannot be serialized as JSON: ${reasonOf(error)}`)
   }
 }
 

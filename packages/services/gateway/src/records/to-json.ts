@@ -144,7 +144,7 @@ function withoutSchema(bytes: Buffer, part: KeyOrValue, format: Format): Rendere
   if (format === 'string') return { json: textJson(bytes) }
   if (format === 'json') {
     const json = validJson(bytes)
-    return json === null ? { json: binaryJson(bytes), error: `the ${part} is not JSON` } : { json }
+    return json === null ? { json: binaryJson(bytes), error: `the ${part} is not valid JSON` } : { json }
   }
   const json = part === 'value' ? validJson(bytes) : null
   // Only a tombstone is null.

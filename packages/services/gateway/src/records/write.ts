@@ -14,7 +14,7 @@ const CREATION_POLL_INTERVAL_MS = 100
 /** Above the ids that brokers allocate, which count up from 0, or from at most 2^52 on a mirror. */
 const FIRST_PRODUCER_ID = 3n * 2n ** 51n
 const PRODUCER_IDS = 2n ** 51n
-const UNKNOWN_ID = new GatewayError(503, 'The broker does not know the id of the topic')
+const UNKNOWN_ID = new GatewayError(503, 'The broker did not return a topic id')
 
 export interface Outgoing {
   readonly key: Buffer | null

@@ -78,13 +78,13 @@ async function renderRecords(
     if (!decrypts.has(topic)) decrypts.set(topic, format in SCHEMA_TYPES && (await mayDecrypt(caller, topic)))
     const skipped = (reason: string) => ({
       shown,
-      error: new GatewayError(42_203, `Offset ${offset} of ${topic}-${partition} is skipped, because ${reason}`),
+      error: new GatewayError(42_203, `Offset ${offset} of ${topic}-${partition} was skipped, because ${reason}`),
     })
     if (sizeOfRecord(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE)
     const key = await caller.cpu.run(() => jsonOf(caller, record, 'key', format, decrypts.get(topic)!))
     if (typeof key === 'string') reserve(key.length)
     const value = await caller.cpu.run(() => jsonOf(caller, record, 'value', format, decrypts.get(topic)!))
-    if (typeof value !== 'string') return skipped(`${value.problem}. The format binary can read it`)
+    if (typeof value !== 'string') return skipped(`${value.problem}. Use the binary format to read it`)
     reserve(value.length)
     // Many topics have a schema only for their values.
     const keyJson = typeof key === 'string' ? key : `"${record.key!.toString('base64')}","key_format":"binary"`
@@ -107,8 +107,10 @@ async function jsonOf(
   const bytes = record[part]
   if (bytes === null) return 'null'
   if (format === 'binary') return `"${bytes.toString('base64')}"`
-  if (format === 'json') return validJson(bytes) ?? { problem: `its ${part} is not JSON` }
-  if (format === 'string') return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : { problem: 'it is not UTF-8' }
+  if (format === 'json') return validJson(bytes) ?? { problem: `its ${part} is not valid JSON` }
+  if (format === 'string') {
+    return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : { problem: 'it is not valid UTF-8' }
+  }
   try {
     const decoded = await withSchema(caller, record, {
       part,
@@ -118,7 +120,7 @@ async function jsonOf(
       expectsSchema: true,
       read: (plain) => withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain),
     })
-    return decoded?.json ?? { problem: `its ${part} names no schema` }
+    return decoded?.json ?? { problem: `its ${part} has no schema id` }
   } catch (error) {
     // An outage or a missing permission must not skip every record.
     if (readFailureCause(error) !== 'record') throw error

@@ -106,7 +106,10 @@ export class Instance {
 
   seek(location: TopicPartition, to: StartOffset): void {
     if (!this.#isAssigned(location)) {
-      throw new GatewayError(40_903, `This consumer does not have partition ${location.partition} of ${location.topic}`)
+      throw new GatewayError(
+        40_903,
+        `This consumer is not assigned partition ${location.partition} of ${location.topic}`,
+      )
     }
     this.#dropPrefetched(keyOf(location))
     this.#delivered.delete(keyOf(location))
@@ -334,5 +337,8 @@ function keyOf({ topic, partition }: TopicPartition): string {
 }
 
 export function subscriptionConflictError(): GatewayError {
-  return new GatewayError(40_903, 'A consumer has only one of topics, a pattern and assigned partitions')
+  return new GatewayError(
+    40_903,
+    'Topic subscription, pattern subscription and partition assignment are mutually exclusive',
+  )
 }

@@ -26,7 +26,7 @@ export class Instances {
   create(caller: Caller, group: string, name: string, settings: InstanceSettings): void {
     const key = keyOf(caller, group, name)
     if (caller.endReason !== null) throw caller.endReason
-    if (this.#entries.has(key)) throw new GatewayError(40_902, 'This group has a consumer with this name already')
+    if (this.#entries.has(key)) throw new GatewayError(40_902, 'A consumer with this name already exists in the group')
     this.#quota.check(caller)
     const instance = new Instance(caller.hold(), group, settings, this.#prefetchQuota)
     const drop = (): void => {
@@ -55,7 +55,7 @@ export class Instances {
     const key = keyOf(caller, group, name)
     const entry = this.#entries.get(key)
     if (entry === undefined) throw notFound()
-    if (entry.calls >= MAX_WAITING_CALLS) throw new GatewayError(429, 'A consumer handles one call at a time')
+    if (entry.calls >= MAX_WAITING_CALLS) throw new GatewayError(429, 'This consumer is busy with another request')
     entry.calls++
     entry.idle?.cancel()
     try {
@@ -83,6 +83,6 @@ function keyOf({ id }: Caller, group: string, name: string): string {
 function notFound(): GatewayError {
   return new GatewayError(
     40_403,
-    'Consumer instance not found. It lives in the gateway of its `base_uri`, until that stops or it is idle for 5 minutes',
+    'Consumer instance not found. An instance exists only on the gateway in its `base_uri`, until that gateway stops or the instance is idle for 5 minutes',
   )
 }

@@ -26,7 +26,7 @@ export function sentFormat({ incoming }: Exchange): EmbeddedFormat {
   const type = stripParameters(incoming.headers['content-type'] ?? 'application/json')
   if (type === 'application/json' || type === 'application/octet-stream') return 'binary'
   const match = KAFKA_TYPE.exec(type)
-  if (match === null) throw new GatewayError(415, `Content-Type must be like ${typeOf('json')}`)
+  if (match === null) throw new GatewayError(415, `Content-Type must have the form ${typeOf('json')}`)
   return (match[1] ?? 'binary') as EmbeddedFormat
 }
 
@@ -35,9 +35,9 @@ export function checkAccept({ incoming }: Exchange, format: EmbeddedFormat | nul
   const types = (incoming.headers.accept ?? '*/*').split(',').map(stripParameters)
   if (types.some((type) => ANY_JSON.test(type))) return
   const formats = types.map((type) => KAFKA_TYPE.exec(type)).filter((match) => match !== null)
-  if (formats.length === 0) throw new GatewayError(406, `Accept must have ${V2} or application/json`)
+  if (formats.length === 0) throw new GatewayError(406, `Accept must include ${V2} or application/json`)
   if (format === null || formats.some(([, named = format]) => named === format)) return
-  throw new GatewayError(40_601, `This consumer has the format ${format}. Accept must have ${typeOf(format)}`)
+  throw new GatewayError(40_601, `This consumer uses the ${format} format. Accept must include ${typeOf(format)}`)
 }
 
 /** Gives routes the media type of version 2. */

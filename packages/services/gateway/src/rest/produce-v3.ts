@@ -45,7 +45,7 @@ const Produce = fields({
   headers: v.nullish(list(fields({ name: v.string(), value: v.nullish(v.string()) }), 0, 10_000)),
   key: v.nullish(RecordData),
   value: v.nullish(RecordData),
-  timestamp: v.nullish(v.pipe(v.string(), v.isoTimestamp('must be like 2026-01-31T12:00:00Z'))),
+  timestamp: v.nullish(v.pipe(v.string(), v.isoTimestamp('must be a timestamp such as 2026-01-31T12:00:00Z'))),
 })
 
 const RESULT = { error_code: 200, cluster_id: 'x', topic_name: 'orders', partition_id: 0, offset: 7 }
@@ -76,7 +76,7 @@ export const version3Routes: readonly Route[] = [
 async function stream(exchange: Exchange): Promise<null> {
   const { incoming, outgoing, caller, clock, topic, params } = exchange
   const { clusterId } = await caller.kafka.admin().cluster.describe()
-  if (params['cluster'] !== clusterId) throw new GatewayError(404, `This gateway has only the cluster ${clusterId}`)
+  if (params['cluster'] !== clusterId) throw new GatewayError(404, `This gateway serves only the cluster ${clusterId}`)
   await ensureTopic(caller, topic)
   outgoing.writeHead(200, { ...SAFE_HEADERS, 'content-type': 'application/json' }).flushHeaders()
   const line = (json: string): void => void outgoing.write(`${json}\r\n`)
@@ -141,7 +141,7 @@ async function send(
   const key = await encode(exchange, body.key, 'key')
   const value = await encode(exchange, body.value, 'value')
   const timestamp = body.timestamp == null ? clock.now() : Date.parse(body.timestamp)
-  if (!(timestamp >= 0)) throw new GatewayError(400, '`timestamp` must be a time from 1970 on')
+  if (!(timestamp >= 0)) throw new GatewayError(400, '`timestamp` must not be before 1970')
   const headers: Record<string, (Buffer | null)[]> = Object.create(null) as never
   for (const { name, value: one = null } of body.headers ?? []) {
     headers[name] ??= []
@@ -187,9 +187,11 @@ function validateSchemaFields(given: RecordData, schemaType: string | undefined)
   const { type = null, schema = null } = given
   const named = [schema, given.schema_id, given.schema_version].filter((field) => field != null).length
   const refersToSchema = named > 0 || (given.subject ?? given.subject_name_strategy) != null
-  if (type !== null && schemaType === undefined && refersToSchema) throw badRequest(`${type} has no schema`)
+  if (type !== null && schemaType === undefined && refersToSchema) {
+    throw badRequest(`The type ${type} does not accept a schema`)
+  }
   if (named > 1) throw badRequest('Send only one of `schema`, `schema_id` and `schema_version`')
-  if (schema !== null && schemaType === undefined) throw badRequest('`schema` needs a `type`')
+  if (schema !== null && schemaType === undefined) throw badRequest('`schema` requires a `type`')
 }
 
 async function subjectOf(
@@ -199,14 +201,14 @@ async function subjectOf(
   schemaType: string | undefined,
 ): Promise<string> {
   if ((strategy ?? 'TOPIC_NAME') === 'TOPIC_NAME') return `${topic}-${part}`
-  if ((schema ?? id) == null) throw badRequest(`${strategy} needs \`schema\` or \`schema_id\``)
+  if ((schema ?? id) == null) throw badRequest(`${strategy} requires \`schema\` or \`schema_id\``)
   const known =
     schema == null
       ? await registryOf(caller).byId(id!)
       : { schemaType: schemaType!, schema: parseSchemaText(schemaType!, schema) }
   const message = known.schemaType === 'PROTOBUF' ? messageAt(known.schema as ProtobufSchema, [0]) : null
   const name = recordNameOf({ known, message })
-  if (name === undefined) throw badRequest(`${strategy} needs a schema with a name`)
+  if (name === undefined) throw badRequest(`${strategy} requires a schema with a name`)
   return strategy === 'RECORD_NAME' ? name : `${topic}-${name}`
 }
 

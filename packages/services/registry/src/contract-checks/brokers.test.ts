@@ -50,7 +50,7 @@ it('each broker refuses a record that breaks a condition, whichever schema id it
   const foreign = await declare('others', { domainRules: [] }, {}, 'off')
   const id = await declare('people', { domainRules: [ADULT] })
   for (const partition of [0, 1, 2]) {
-    await refused('with version 3 of people-value: the rule "adult" is broken', 'people', id, { age: 3 }, partition)
+    await refused('with version 3 of people-value: the rule "adult" is violated', 'people', id, { age: 3 }, partition)
     await send('people', id, { age: 18 }, partition)
   }
   for (const other of [old, lenient]) await refused('lacks the rule "adult"', 'people', other, { age: 3 })
@@ -67,15 +67,15 @@ it('an older version needs the tags of a condition, and the conditions from befo
   await declare('mails', { migrationRules, domainRules: [ADULT] })
   await refused('lacks the rule "adult"', 'mails', migrated, { age: 3 })
   await refused('lacks the tag on $.email', 'mails', untagged, { email: 'secret' })
-  await refused('"check" is broken by $.email', 'mails', tagged, { email: 'secret' })
+  await refused('"check" is violated by $.email', 'mails', tagged, { email: 'secret' })
   await send('mails', tagged, { email: SECRET, age: 3 })
 })
 
 it('no error shows a value, and a slow or unknown rule refuses the record', async () => {
   const ruled = (rule: object): Promise<number> => declare('odd', { domainRules: [rule] })
-  await refused('"check" has failed', 'odd', await ruled(condition('int(message.email) > 0')), { email: SECRET })
+  await refused('"check" failed', 'odd', await ruled(condition('int(message.email) > 0')), { email: SECRET })
   const slow = condition(`[1]${'.map(a, [a, a])'.repeat(60)}.all(a, a == a)`)
-  await refused('takes too long', 'odd', await ruled(slow), {})
+  await refused('exceeded the work limit', 'odd', await ruled(slow), {})
   await refused('WASM', 'odd', await ruled(condition('true', { type: 'WASM' })), {})
 })
 
@@ -84,20 +84,20 @@ it.each([
   ['allocation', 'size(message.a.replace("€", message.b)) > 0', { a: '€'.repeat(80), b: '€'.repeat(300_000) }],
 ])('refuses only the record that makes a rule expensive: %s', async (topic, expr, hostile) => {
   const id = await declare(topic, { domainRules: [condition(expr)] })
-  await refused('"check" has failed', topic, id, {})
-  await expect(send(topic, id, hostile)).rejects.toThrow('takes too long, because')
+  await refused('"check" failed', topic, id, {})
+  await expect(send(topic, id, hostile)).rejects.toThrow('work limit, because')
   await send(topic, id, { a: 'a', b: 'b' })
 })
 
 it('refuses headers that name two schemas, because clients do not agree which one counts', async () => {
   const [id, foreign] = [await declare('twice', { domainRules: [ADULT] }), 99]
-  await refused('"adult" is broken', 'twice', id, { age: 3 })
+  await refused('"adult" is violated', 'twice', id, { age: 3 })
   const withHeaders = (...ids: number[]): Promise<unknown> =>
     producer.send('twice', {
       value: '{"age":18}',
       headers: { __value_schema_id: ids.map((one) => Buffer.of(0, 0, 0, 0, one)) },
     })
-  await expect(withHeaders(foreign, id)).rejects.toThrow('different headers __value_schema_id')
+  await expect(withHeaders(foreign, id)).rejects.toThrow('conflicting __value_schema_id headers')
   await withHeaders(id, id)
   for await (const { value, headers } of kafka.consumer({ topics: ['twice'], autoOffsetReset: 'earliest' })) {
     const named = namedSchema(value!, headers[headerName('value')])
@@ -120,7 +120,7 @@ it.each([
   const { id } = await registry.request('registered', 'POST', `/subjects/${topic}-value/versions`, body)
   const plain = Buffer.concat([Buffer.of(0, 0, 0, 0, id, 72, 2, 2 * SECRET.length), Buffer.from(SECRET)])
   await vi.waitFor(
-    () => expect(producer.send(topic, { value: plain })).rejects.toThrow(/"hide" is broken: .* is not encrypted/),
+    () => expect(producer.send(topic, { value: plain })).rejects.toThrow(/"hide" is violated: .* is not encrypted/),
     WAIT,
   )
   const context = { topic, part: 'value', registry: kafka.engine.options.registry } as const
@@ -177,7 +177,7 @@ it('deleting or recreating the schema topic does not end enforcement', { tags: '
   }
   const write = (topic: string): Promise<unknown> => client.producer().send(topic, { value: 'no schema' })
   await enforce('people', 'id')
-  await vi.waitFor(() => expect(write('people')).rejects.toThrow('refuses'), WAIT)
+  await vi.waitFor(() => expect(write('people')).rejects.toThrow('rejected'), WAIT)
   await client.admin().topics.delete(['_schemas'])
   await vi.waitFor(() => expect(write('people')).rejects.toThrow('was deleted'), WAIT)
   await write('free')

@@ -100,7 +100,7 @@ function textAndReferences(
  * RecordNameStrategy.
  */
 function subjectOf(group: unknown, artifact: unknown): string {
-  if (typeof artifact !== 'string') throw new RegistryError(400, 'the request needs an artifactId')
+  if (typeof artifact !== 'string') throw new RegistryError(400, 'the request requires an artifactId')
   return typeof group !== 'string' || group === DEFAULT_GROUP ? artifact : `${group}.${artifact}`
 }
 

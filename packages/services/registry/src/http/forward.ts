@@ -64,7 +64,7 @@ export async function forwardToPrimary(
     })
     return { status, text }
   } catch (error) {
-    throw new RegistryError(50003, `the primary registry ${primary.url} does not respond: ${(error as Error).message}`)
+    throw new RegistryError(50003, `the primary registry ${primary.url} is not responding: ${(error as Error).message}`)
   } finally {
     http.close()
   }

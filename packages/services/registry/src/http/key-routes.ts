@@ -134,7 +134,7 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
 export function personKeyRoutes(keys: PersonKeys): Route[] {
   const personOf = ({ path }: Call): string => {
     if (/^[\da-f]{64}$/.test(path['person']!)) return path['person']!
-    throw invalid('name the person by the hash of the id, with 64 hexadecimal digits')
+    throw invalid('identify the person by the hash of their id, as 64 hexadecimal digits')
   }
   const nameOf = (call: Call): PersonKeyName => ({
     person: personOf(call),

@@ -36,6 +36,6 @@ export function bodyText(bytes: Buffer, contentType: string | undefined): string
   try {
     return new TextDecoder(charset.replaceAll('"', '')).decode(bytes)
   } catch {
-    throw new RegistryError(415, `the charset "${charset}" is not known`)
+    throw new RegistryError(415, `unsupported charset "${charset}"`)
   }
 }

@@ -37,10 +37,10 @@ export async function authorize(
   const [needed, isEnough] = requiredPermission(route)
   if (!hasAll && !found.some(isEnough)) {
     const own =
-      route.subjects === undefined || rightsForTopics === undefined ? '' : `, or ${needed} for the topic of the subject`
+      route.subjects === undefined || rightsForTopics === undefined ? '' : `, or ${needed} on the subject's topic`
     throw new RegistryError(
       40301,
-      `This needs the permission ${changes ? 'WRITE' : 'READ'} for the topic of the schemas${own}`,
+      `This request requires ${changes ? 'WRITE' : 'READ'} permission on the schemas topic${own}`,
     )
   }
   return permissionOf(topics[0], found[0], hasAll)

@@ -7,7 +7,7 @@ import { schemaResponse, versionResponse } from './responses.ts'
 
 function versionsOf({ registry, path, query }: Call): readonly Version[] {
   const id = path['id']!
-  if (!/^\d+$/.test(id)) throw new RegistryError(404, `"${id}" is not the id of a schema`)
+  if (!/^\d+$/.test(id)) throw new RegistryError(404, `invalid schema id "${id}"`)
   return registry.catalog.byId(Number(id), query.get('subject'))
 }
 

@@ -124,7 +124,7 @@ async function commandStatus({ server: { log }, caller }: Call, c: SqlContext): 
   const [found] = [entity, `\`${entity}\``].flatMap((name) => log.statuses.get(`${type}/${name}/${action}`) ?? [])
   const rights = await Rights.of(caller.kafka, found?.topics ?? [])
   if (found?.topics.every((topic) => rights.maySee(topic)) !== true) {
-    throw new ServerError(40_400, 'there is no such command')
+    throw new ServerError(40_400, 'command not found')
   }
   return found.status
 }
@@ -162,7 +162,7 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
     const release = requests.acquire(call.caller)
     const [statement, ...others] = await statementsOf(sql, sessionVariables, call).finally(release)
     if (statement?.type !== 'select' || others.length > 0) {
-      throw new ServerError(40_001, `${path} takes one "select". Send other statements to /ksql`)
+      throw new ServerError(40_001, `${path} accepts a single SELECT statement. Send other statements to /ksql`)
     }
     await selects.run(statement, await withProperties(call, properties), output)
   } catch (error) {
@@ -192,7 +192,7 @@ async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
         if (until.aborted) return false
         await sleep(options.clock, STARTUP_POLL_MS)
         if (runners.stateOf(id).error !== null) {
-          throw new ServerError(40_001, `the query ${id} has failed. \`show queries\` has the reason`)
+          throw new ServerError(40_001, `the query ${id} failed. Run SHOW QUERIES for the reason`)
         }
       }
     }

@@ -63,7 +63,7 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
     )
     if (errors.some((error) => error !== null)) break
   }
-  if (encode === null) throw new ServerError(40_000, 'the first line must be like {"target":"ORDERS"}')
+  if (encode === null) throw new ServerError(40_000, 'the first line must have the form {"target":"ORDERS"}')
   await writer.end(isArray ? ']' : '')
 }
 
@@ -73,7 +73,7 @@ function objectOf(line: string): JsonObject {
   } catch {
     throw new ServerError(40_000, 'each line must be a JSON object')
   }
-  throw new ServerError(41_300, `a line has more than ${MAX_BODY_BYTES} characters`)
+  throw new ServerError(41_300, `a line exceeds ${MAX_BODY_BYTES} characters`)
 }
 
 /** Yields non-empty lines as they arrive. Ends after an oversized line. */

@@ -9,7 +9,7 @@ import { Rights, topicsOf } from '../statements/rights.ts'
 /** The labels name every user's queries, so this needs the same permission as a broker's metrics. */
 export async function metricsResponse({ server, caller }: Call): Promise<Response> {
   if (caller.id !== '' && (await isAllowedOnCluster(caller.kafka, AclOperation.DESCRIBE)) !== true) {
-    throw new ServerError(FORBIDDEN, 'the metrics need the permission DESCRIBE for the cluster')
+    throw new ServerError(FORBIDDEN, 'reading metrics requires DESCRIBE permission on the cluster')
   }
   const { log, runners, options } = server
   const queries = [...log.catalog.queries.values()]

@@ -55,7 +55,7 @@ export async function listAcls(kafka: Kafka): Promise<Acls | null> {
     if (code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
     throw new ServerError(
       FORBIDDEN,
-      "the SQL server's account needs DESCRIBE for the cluster, to check the permissions of a query's author",
+      "the SQL server's account requires DESCRIBE on the cluster, to check the permissions of a query's author",
     )
   }
 }

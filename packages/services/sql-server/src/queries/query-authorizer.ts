@@ -38,7 +38,7 @@ export class QueryAuthorizer {
     if (entry === undefined) throw new Error('the query has been terminated')
     if (entry.author === '') return
     const listing = this.#listing()
-    let problem: string | null = 'the permissions of its author cannot be checked, because no broker responds'
+    let problem: string | null = 'the permissions of its author cannot be checked, because no broker is reachable'
     const checked = listing.then(
       (current) => (problem = findProblem(query, entry, current)),
       (error: unknown) => (problem = `the permissions of its author cannot be checked: ${(error as Error).message}`),
@@ -67,7 +67,7 @@ export class QueryAuthorizer {
       if (isAllowed || readsAllSubjects === false) return isAllowed
       // Unlike skipping the record, stopping loses nothing if the revocation was a mistake.
       if (readsAllSubjects === true) {
-        throw new Error("the query's author no longer has READ for the topic _schemas. Grant it, or replace the query")
+        throw new Error("the query's author no longer has READ on the topic _schemas. Grant it, or replace the query")
       }
       throw new Error('the registry was unavailable when the query was created, so create or replace the query')
     }

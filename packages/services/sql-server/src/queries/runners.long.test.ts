@@ -63,7 +63,7 @@ it('shows why a query has failed, and tries it again', async () => {
   await sql.execute('create stream doubled as select n * 2 as n from raw')
   await sql.caughtUp()
   await producer.send('raw', { value: '{"n":"x"}' })
-  await expect(sql.caughtUp()).rejects.toThrow('has failed')
+  await expect(sql.caughtUp()).rejects.toThrow('failed')
   expect(await queriesOf(sql)).toMatchObject([{ state: 'ERROR', error: expect.stringContaining('offset 1') as string }])
   await kafka.admin().topics.deleteRecords([{ topic: 'raw', partition: 0, offset: 2 }])
   await producer.send('raw', { value: '{"n":3}' })

@@ -93,7 +93,7 @@ class Runner {
         failures = this.error === null ? 0 : failures + 1
         this.error = (error as Error).message.slice(0, MAX_MESSAGE_LENGTH)
         const delayMs = Math.round(backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, random))
-        logger.log('error', 'a query has failed and will be restarted', {
+        logger.log('error', 'a query failed and will be restarted', {
           query: query.id,
           reason: this.error,
           delayMs,
@@ -252,7 +252,7 @@ export class Runners {
     const stopping: Promise<void> = retire()
       .catch((error: unknown) => {
         const { logger } = this.#options
-        logger.log('warn', 'the files of an ended query were not deleted', { applicationId, error: String(error) })
+        logger.log('warn', 'failed to delete the files of a terminated query', { applicationId, error: String(error) })
       })
       .then(() => {
         if (this.#stopping.get(applicationId) === stopping) this.#stopping.delete(applicationId)
@@ -281,7 +281,7 @@ export class Runners {
           await log.noteCleaned(applicationId)
         } catch (error) {
           if (clock.monotonic() >= end) {
-            logger.log('warn', 'the state of an ended query is not deleted yet', {
+            logger.log('warn', 'failed to delete the state of a terminated query', {
               applicationId,
               error: String(error),
             })

@@ -66,7 +66,7 @@ export class StateBudget {
 
   #limitError(): SqlError {
     return new SqlError(
-      `the state of the persistent queries exceeds the ${this.#medium} limit of ${this.#maxBytes} bytes, and this query's author has the most. ${ADVICE[this.#medium]}`,
+      `the state of the persistent queries exceeds the ${this.#medium} limit of ${this.#maxBytes} bytes, and this query's author uses the largest share. ${ADVICE[this.#medium]}`,
     )
   }
 

@@ -13,7 +13,7 @@ export class StateDirectory {
   /** Rejects if lmdb does not load, or if the directory is not writable. */
   static async open(path: string): Promise<StateDirectory> {
     await import('@ottla/streams-state').catch((cause: unknown) => {
-      throw new Error('state on disk needs the native package lmdb. Run: npm install lmdb@3', { cause })
+      throw new Error('state on disk requires the native package lmdb. Run: npm install lmdb@3', { cause })
     })
     // The stores hold data of topics that other users of this machine may not be allowed to read.
     await mkdir(path, { recursive: true, mode: 0o700 })

@@ -59,7 +59,9 @@ export class TransientQueries {
   /** Throws ServerError unless the user has such a query on this server. */
   close(queryId: string, user: string): void {
     const running = this.#running.get(queryId)
-    if (running?.user !== user) throw new ServerError(40_000, `you have no query ${queryId.slice(0, 100)} here`)
+    if (running?.user !== user) {
+      throw new ServerError(40_000, `query ${queryId.slice(0, 100)} not found among your queries on this server`)
+    }
     running.stop.abort(null)
   }
 
@@ -83,7 +85,7 @@ export class TransientQueries {
         onMemory: (bytes) => this.#trackMemory(running, bytes),
       })
       if (!query.ends && query.table !== null && output.table === undefined) {
-        throw new SqlError('"order by" is not possible with "emit changes" here, because rows cannot be retracted')
+        throw new SqlError('the server does not support ORDER BY with EMIT CHANGES, because rows cannot be retracted')
       }
       await output.begin(queryId, query, query.ends)
       await send(query, call, output)
@@ -105,7 +107,7 @@ export class TransientQueries {
       this.#evict(running, `the query needs more than ${queryBytes} bytes of memory`)
     } else if (this.#bytes > allQueriesBytes) {
       const largest = [...this.#running.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))
-      this.#evict(largest, 'the memory for queries is full, and this one has the most')
+      this.#evict(largest, "the server's query memory is exhausted, and this query uses the most")
     }
     if (running.stop.signal.reason instanceof SqlError) throw running.stop.signal.reason
   }

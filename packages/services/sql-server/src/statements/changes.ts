@@ -40,7 +40,8 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
       authorization = await check(draft, catalog, call)
     })
     if (command === null) {
-      const message = statement.type === 'drop' ? 'There is nothing to drop.' : 'A source with this name exists.'
+      const message =
+        statement.type === 'drop' ? 'There is nothing to drop.' : 'A source with this name already exists.'
       return { '@type': 'warning_entity', message }
     }
     const warnings = await warningsFor(command, catalog, call)
@@ -133,10 +134,12 @@ async function authorPermissions(
 
 function checkLimits(before: Catalog, after: Catalog, limits: Limits): void {
   if (after.queries.size > Math.max(before.queries.size, limits.persistentQueries)) {
-    throw new SqlError(`there are ${limits.persistentQueries} persistent queries already. Terminate one of them`)
+    throw new SqlError(
+      `the limit of ${limits.persistentQueries} persistent queries has been reached. Terminate one of them`,
+    )
   }
   if (after.sources.size > Math.max(before.sources.size, limits.sources)) {
-    throw new SqlError(`there are ${limits.sources} streams and tables already. Drop one of them`)
+    throw new SqlError(`the limit of ${limits.sources} streams and tables has been reached. Drop one of them`)
   }
 }
 
@@ -145,7 +148,10 @@ function authorizeTermination(query: PersistentQuery, rights: Rights, call: Call
   if (isAuthor && call.caller.id !== '') return
   // The message names no topic of a query that the caller may not see.
   if (!rights.maySee(query.sink.topic)) {
-    throw new ServerError(FORBIDDEN, 'this would affect a query that you may not see. `show queries` lists the others')
+    throw new ServerError(
+      FORBIDDEN,
+      'this would affect a query that you are not authorized to see. `show queries` lists the others',
+    )
   }
   rights.authorizeQuery(query)
   if (!isAuthor) requireTopicOwner(query.id, query.sink.topic, rights)
@@ -169,7 +175,7 @@ function requireTopicOwner(name: string, topic: string, rights: Rights): void {
   if (rights.owns(topic)) return
   throw new ServerError(
     FORBIDDEN,
-    `${name} belongs to another user, so you need the permission ALTER_CONFIGS for the topic ${topic}`,
+    `${name} belongs to another user, so you need the permission ALTER_CONFIGS on the topic ${topic}`,
   )
 }
 
@@ -178,7 +184,7 @@ async function finish(command: Command, before: Catalog, { server, environment }
   if (command.type !== 'drop' || !command.deletesTopic) return
   await deleteTopic(before.sources.get(command.name)!, environment).catch((error: unknown) => {
     const { code, message } = serverError(error)
-    throw new ServerError(code, `${command.name} is dropped, but its topic or its schemas are not deleted: ${message}`)
+    throw new ServerError(code, `${command.name} was dropped, but deleting its topic or schemas failed: ${message}`)
   })
 }
 

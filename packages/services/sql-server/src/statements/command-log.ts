@@ -156,7 +156,7 @@ export class CommandLog {
     const [kind, name = ''] = key.split(' ')
     if (kind === 'cleaned') this.leftovers.delete(name)
     else if (kind === 'server') this.peers.set(name, value as Peer)
-    else if (kind !== 'command') throw new Error(`the key ${key.slice(0, 100)} is unknown`)
+    else if (kind !== 'command') throw new Error(`unknown command key ${key.slice(0, 100)}`)
     else if (this.#applyCommand(value as Entry) && this.#inFlight.has(key)) this.#inFlight.set(key, offset)
   }
 

@@ -17,6 +17,6 @@ it('counts the late and the skipped records of a query', async () => {
 it('reports a missing topic in terms of SQL', async () => {
   const { sql } = await setUp()
   for (const statement of ['describe nope', 'explain select * from nope', 'create stream s as select * from nope']) {
-    await expect(sql.execute(statement)).rejects.toThrow('there is no topic "nope". "show topics"')
+    await expect(sql.execute(statement)).rejects.toThrow('topic "nope" does not exist. "show topics"')
   }
 })

@@ -46,7 +46,7 @@ export async function inspectionResponse(
       applicationId,
       sources: sources.map(({ name }) => name),
       sourceKafkaTopics: sources.map(({ topic }) => topic),
-      error: failure !== null && isHidden ? 'The log of the server has the reason' : error,
+      error: failure !== null && isHidden ? "See the server's log for the reason" : error,
       problems: isHidden ? [] : problems,
       lateRecords: maySeeCounts ? losses.late : null,
       skippedRecords: maySeeCounts ? losses.skipped : null,

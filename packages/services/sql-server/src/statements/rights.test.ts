@@ -30,7 +30,7 @@ it('needs a login, and shows a user only what the ACLs allow', async () => {
   for (const statement of ['describe sales', 'explain CTAS_SALES_1', inserts('EU')]) {
     await expect(bob.execute(statement)).rejects.toMatchObject(FORBIDDEN)
   }
-  await expect(bob.execute('terminate all')).rejects.toThrow('a query that you may not see')
+  await expect(bob.execute('terminate all')).rejects.toThrow('a query that you are not authorized to see')
   await grant('read', 'SALES')
   await vi.waitFor(async () => expect(await rowsOf(bob, BY_KEY)).toEqual([{ REGION: 'EU', TOTAL: 1 }]), SOON)
   for (const statement of [
@@ -50,19 +50,19 @@ it('starts a persistent query only for a user who may read its sources and write
   await sql.execute(ORDERS + inserts('EU'))
   await grant('describe', '*')
   await grant('create', 'SALES')
-  await expect(bob.execute(SALES)).rejects.toThrow('READ for the topic orders')
+  await expect(bob.execute(SALES)).rejects.toThrow('READ on the topic orders')
   await grant('read', 'orders')
-  await vi.waitFor(() => expect(bob.execute(SALES)).rejects.toThrow('WRITE for the topic SALES'), SOON)
+  await vi.waitFor(() => expect(bob.execute(SALES)).rejects.toThrow('WRITE on the topic SALES'), SOON)
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).not.toContain('SALES')
   for (const statement of ['drop stream orders', ORDERS.replace('create', 'create or replace')]) {
-    await expect(bob.execute(statement)).rejects.toThrow('WRITE for the topic orders')
+    await expect(bob.execute(statement)).rejects.toThrow('WRITE on the topic orders')
   }
   await bob.execute(`${ORDERS.replace('orders', 'own')} drop stream own`)
   await grant('write', 'SALES')
   await vi.waitFor(() => bob.execute(SALES), SOON)
   await bob.caughtUp()
   expect(await rowsOf(sql, BY_KEY)).toEqual([{ REGION: 'EU', TOTAL: 1 }])
-  await expect(bob.execute('drop table sales delete topic')).rejects.toThrow('its topic or its schemas are not deleted')
+  await expect(bob.execute('drop table sales delete topic')).rejects.toThrow('its topic or schemas failed')
 }, 60_000)
 
 it("neither reveals nor replaces another user's query", async () => {
@@ -72,7 +72,7 @@ it("neither reveals nor replaces another user's query", async () => {
   const compatible = SALES.replace('create', 'create or replace')
   const incompatible = compatible.replace('sum', 'max')
   for (const statement of [incompatible, `explain ${incompatible}`]) {
-    await expect(bob.execute(statement)).rejects.toThrow('WRITE for the topic SALES')
+    await expect(bob.execute(statement)).rejects.toThrow('WRITE on the topic SALES')
   }
   await grant('write', 'SALES')
   for (const statement of [compatible, 'pause all']) {
@@ -93,11 +93,11 @@ it('masks tagged fields, also in a pull query, and does not copy them', async ()
   const [row] = await vi.waitFor(() => rowsOf(bob, BY_KEY), SOON)
   expect(row).toEqual({ REGION: 'EU', NAME: expect.not.stringContaining('EU') as string })
   const unmasked = { properties: { 'ottla.unmask': 'true' } }
-  await expect(rowsOf(bob, BY_KEY, unmasked)).rejects.toThrow('you may not see tagged fields')
+  await expect(rowsOf(bob, BY_KEY, unmasked)).rejects.toThrow('not authorized to read tagged fields')
   expect(await rowsOf(sql, BY_KEY, unmasked)).toEqual([{ REGION: 'EU', NAME: 'EU' }])
   const copy = 'create table copy as select * from sales'
   await expect(bob.execute(copy)).rejects.toThrow('may have tagged fields')
-  await expect(bob.execute(copy, unmasked)).rejects.toThrow('you may not see tagged fields')
+  await expect(bob.execute(copy, unmasked)).rejects.toThrow('not authorized to read tagged fields')
 }, 60_000)
 
 it('lets the owner of a sink pause an unmasking query, but neither resume nor replace it', async () => {
@@ -108,10 +108,10 @@ it('lets the owner of a sink pause an unmasking query, but neither resume nor re
   await kafka.admin().acls.create([{ principal: 'User:bob', operation: 'all', resource: 'topic', name: 'SALES' }])
   await vi.waitFor(() => bob.execute('pause all'), SOON)
   const replacement = SALES.replace('create', 'create or replace')
-  await expect(bob.execute(replacement)).rejects.toThrow('also needs --unmask')
-  await expect(bob.execute(replacement, unmasked)).rejects.toThrow('you may not see tagged fields')
+  await expect(bob.execute(replacement)).rejects.toThrow('also requires --unmask')
+  await expect(bob.execute(replacement, unmasked)).rejects.toThrow('not authorized to read tagged fields')
   for (const statement of ['resume all', 'resume CTAS_SALES_1']) {
-    await expect(bob.execute(statement)).rejects.toThrow('you may not see tagged fields')
+    await expect(bob.execute(statement)).rejects.toThrow('not authorized to read tagged fields')
   }
   expect(await queriesOf(sql)).toMatchObject([{ state: 'PAUSED' }])
   await sql.execute('resume all')

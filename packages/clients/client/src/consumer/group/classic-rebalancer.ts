@@ -205,7 +205,7 @@ export class ClassicRebalancer {
   #joinRequest(version: number): JoinGroupRequest {
     const { groupId, groupInstanceId, sessionTimeoutMs, rebalanceTimeoutMs } = this.#options
     if (groupInstanceId !== null && version < FIRST_VERSION_WITH_STATIC_MEMBERS) {
-      throw new KafkaError('UNSUPPORTED_VERSION', '`groupInstanceId` needs Apache Kafka 2.3 or later')
+      throw new KafkaError('UNSUPPORTED_VERSION', '`groupInstanceId` requires Apache Kafka 2.3 or later')
     }
     return JoinGroupRequestType.create({
       groupId,

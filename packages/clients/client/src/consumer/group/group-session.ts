@@ -171,8 +171,8 @@ export class GroupSession implements Assignee {
     this.#membership = null
     const { groupId, maxPollIntervalMs } = this.#settings
     const message =
-      `this consumer leaves its group, because it has processed the same records for longer than ${maxPollIntervalMs} ms. Other members get its partitions. ` +
-      'Find out why it takes so long, or raise `maxPollIntervalMs`'
+      `this consumer is leaving its group, because processing took longer than ${maxPollIntervalMs} ms. Its partitions will be reassigned. ` +
+      'Speed up the handler, or raise `maxPollIntervalMs`'
     this.#engine.world.logger.log('error', message, { groupId, topic, partition })
     const removed = [...this.#fetcher.partitions.values()]
     try {
@@ -282,7 +282,7 @@ export class GroupSession implements Assignee {
         return committed
       } catch (error) {
         if (!isOutage(error) || this.#closed) throw error
-        this.#log('warn', 'committed offsets cannot be fetched; retrying', toError(error).message)
+        this.#log('warn', 'failed to fetch committed offsets; retrying', toError(error).message)
         await sleep(this.#engine.world.clock, OUTAGE_BACKOFF_MS)
       }
     }
@@ -306,11 +306,11 @@ export class GroupSession implements Assignee {
     if (failure !== undefined) {
       // The application receives `failure`, which a second error must not replace.
       return await this.#drop(partitions, this.identity).catch((error: unknown) =>
-        this.#log('warn', '`onPartitionsLost` has failed', toError(error).message),
+        this.#log('warn', '`onPartitionsLost` failed', toError(error).message),
       )
     }
     const reason =
-      'the coordinator may have got no heartbeat within the session timeout. Look for network faults, and for code that ' +
+      'the coordinator may not have received a heartbeat within the session timeout. Look for network faults, and for code that ' +
       'blocks the event loop: no heartbeat is sent while it runs. Move such code to a worker thread, or raise the session timeout'
     this.#log(
       'warn',
@@ -355,7 +355,7 @@ export class GroupSession implements Assignee {
       if (refusesTopology) {
         this.#log(
           'warn',
-          'the streams group refuses this topology, so the application uses a classic group',
+          'the streams group protocol rejected this topology; falling back to a classic group',
           error.message,
         )
       }
@@ -451,7 +451,11 @@ export class GroupSession implements Assignee {
     const reason = error instanceof Error ? error.message : String(error)
     // This is only temporary if the group is rebalancing. The next commit includes the same records.
     const level = isNotMember(error) ? 'info' : 'warn'
-    this.#log(level, 'offsets are not committed; if this consumer ends now, some records are processed again', reason)
+    this.#log(
+      level,
+      'failed to commit offsets; if this consumer stops now, some records will be processed again',
+      reason,
+    )
   }
 
   #log(level: 'info' | 'warn', message: string, reason?: string): void {

@@ -70,7 +70,10 @@ describe('a group', () => {
     const spy = vi.spyOn(kafka.engine, 'attempt').mockImplementation(async (type, ...rest) => {
       if (!failing.delete(type.name)) return await attempt(type, ...rest)
       const errorCode = ErrorCode.BROKER_NOT_AVAILABLE
-      throw new KafkaError('BROKER_NOT_AVAILABLE', 'the cluster has no broker 1', { errorCode, retriable: true })
+      throw new KafkaError('BROKER_NOT_AVAILABLE', 'broker 1 is not in the current cluster metadata', {
+        errorCode,
+        retriable: true,
+      })
     })
     onTestFinished(() => spy.mockRestore())
     await using consumer = member(name, { groupProtocol })

@@ -103,7 +103,7 @@ export function groupSettingsOf(options: GroupOptions): GroupSettings | null {
   const { groupId } = options
   if (groupId === undefined) return null
   if (groupId === '') {
-    throw new KafkaError('INVALID_ARGUMENT', '`groupId` is empty. Give the group a name, or leave it out.')
+    throw new KafkaError('INVALID_ARGUMENT', '`groupId` must not be empty. Specify a name, or omit the option.')
   }
   return {
     groupId,
@@ -128,7 +128,7 @@ function assignorOf(assignor: AssignorName | PartitionAssignor): PartitionAssign
   const names = BUILT_IN_ASSIGNORS.map(({ name }) => name).join(', ')
   throw new KafkaError(
     'INVALID_ARGUMENT',
-    `there is no assignor "${assignor}". Use one of ${names}, or your own object.`,
+    `unknown assignor "${assignor}". Use one of ${names}, or a custom assignor object.`,
   )
 }
 

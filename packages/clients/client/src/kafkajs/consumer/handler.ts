@@ -185,7 +185,7 @@ export class Handler {
     } catch (error) {
       // Ignore this error: the next owner of the partitions begins at the last commit.
       if (!isNotMember(error)) throw error
-      this.#context.logger.warn('Offsets are not committed, because the group is rebalancing')
+      this.#context.logger.warn('Offsets were not committed, because the group is rebalancing')
       return false
     }
     this.#context.progress.committed(tracks.map((track, index) => ({ track, offset: positions[index]!.offset })))

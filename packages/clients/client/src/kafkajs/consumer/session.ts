@@ -412,7 +412,7 @@ export class Session {
     try {
       return !restartOnFailure || (await restartOnFailure(error))
     } catch (failure) {
-      this.#client.logger.error('`restartOnFailure` has failed, so the consumer restarts', { error: String(failure) })
+      this.#client.logger.error('`restartOnFailure` failed; restarting the consumer', { error: String(failure) })
       return true
     }
   }

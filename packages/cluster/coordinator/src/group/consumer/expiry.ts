@@ -44,7 +44,7 @@ export function scheduleRebalanceTimeout(
     memberId,
     key,
     timeoutMs,
-    reason: 'it did not give up its partitions within the rebalance timeout',
+    reason: 'it did not revoke its partitions within the rebalance timeout',
     isDue: ({ assignments }) => {
       const member = assignments.get(memberId) ?? NEW_MEMBER
       return member.epoch === epoch && member.state === MemberState.UNREVOKED_PARTITIONS
@@ -71,7 +71,7 @@ export function scheduleJoinSyncTimeout(
     memberId,
     key,
     timeoutMs,
-    reason: 'it did not follow a rebalance within the rebalance timeout',
+    reason: 'it did not rejoin within the rebalance timeout',
   })
 }
 
@@ -129,7 +129,7 @@ function cancelRebalanceTimers(scope: ConsumerScope, groupId: string, memberId: 
 
 function expireAfter(scope: ConsumerScope, expiry: Expiry<StoredConsumerGroup>): void {
   const removal: Removal<StoredConsumerGroup> = {
-    message: 'a consumer is removed from its group',
+    message: 'removed a member from a consumer group',
     find: (id) => scope.findConsumerGroup(id),
     remove: (groupId, group, memberId, now) => removeMembers(scope, groupId, group, [memberId], now),
   }

@@ -10,7 +10,7 @@ import type { StoredShareGroup } from './stored-group.ts'
 export function scheduleSessionTimeout(scope: ShareScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.share.settings(groupId)
   const removal: Removal<StoredShareGroup> = {
-    message: 'a consumer is removed from its share group',
+    message: 'removed a member from a share group',
     find: (id) => scope.findShareGroup(id),
     remove: (_groupId, group) => removeMember(scope, groupId, group, memberId),
   }

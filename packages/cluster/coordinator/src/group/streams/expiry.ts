@@ -39,7 +39,7 @@ export function scheduleRebalanceTimeout(
     groupId,
     memberId,
     timeoutMs,
-    reason: 'it did not give up its tasks within the rebalance timeout',
+    reason: 'it did not revoke its tasks within the rebalance timeout',
     isDue: ({ assignments }) => {
       const member = assignments.get(memberId)
       return member?.epoch === epoch && member.state === MemberState.UNREVOKED_TASKS
@@ -80,7 +80,7 @@ export function leave(
 
 function expireAfter(scope: StreamsScope, expiry: Expiry<StoredStreamsGroup>): void {
   const removal: Removal<StoredStreamsGroup> = {
-    message: 'a Streams client is removed from its group',
+    message: 'removed a member from a streams group',
     find: (id) => scope.findStreamsGroup(id),
     remove: (groupId, group, memberId) => removeMember(scope, groupId, group, memberId),
   }

@@ -111,7 +111,7 @@ function alignCounts(
 }
 
 function throwInvalidTopicIndex(index: number): never {
-  throw invalid(`A copartition group has the topic number ${index}, but the subtopology has fewer topics.`)
+  throw invalid(`A copartition group references topic index ${index}, but the subtopology has fewer topics.`)
 }
 
 function invalid(message: string): GroupError {

@@ -95,7 +95,7 @@ export class ChangeStream {
       await database.execute(query)
     } catch (error) {
       if (database.isRetriable(error)) throw error
-      logger.log('warn', 'heartbeat.action.query has failed', { reason: (error as Error).message })
+      logger.log('warn', 'heartbeat.action.query failed', { reason: (error as Error).message })
     }
   }
 }

@@ -30,7 +30,7 @@ function validateRuleName(name: string): string | null {
     hashOf(algorithm)
     return null
   } catch {
-    return `${algorithm} is not a hash algorithm. Use one such as SHA-256`
+    return `${algorithm} is not a supported hash algorithm. Use one such as SHA-256`
   }
 }
 
@@ -87,7 +87,7 @@ export class ColumnRules {
     // A wildcard pattern may be intended only for the string columns that it matches.
     if (rule.patterns.some((pattern) => !/[*+]/.test(pattern) && anyOf([pattern])(name))) {
       throw new ConfigError(
-        `${name} has the type ${type}, which cannot be masked, hashed or truncated. Leave it out with column.exclude.list`,
+        `${name} has the type ${type}, which cannot be masked, hashed or truncated. Exclude it with column.exclude.list`,
       )
     }
     this.#warn('a column is sent unchanged, because its type cannot be masked', { column: name, type })

@@ -96,7 +96,7 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
       default: '',
       check: (text: string) => {
         const found = parseKeyPatterns(text)
-        return found === null ? 'Write TABLE:COLUMN,COLUMN, with ; between tables' : validatePatterns(found)
+        return found === null ? 'Expected TABLE:COLUMN,COLUMN, with ; between tables' : validatePatterns(found)
       },
     },
   ),
@@ -160,7 +160,8 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'topic.heartbeat.name': string('The full name of the heartbeat topic.', { default: null }),
   'signal.data.collection': string('The table whose rows start incremental snapshots, such as `public.signals`.', {
     default: '',
-    check: (name: string) => (/^(?:[^.,]+\.[^,]+)?$/.test(name) ? null : 'Name one table, with its schema or database'),
+    check: (name: string) =>
+      /^(?:[^.,]+\.[^,]+)?$/.test(name) ? null : 'Specify one table, qualified with its schema or database',
   }),
   'incremental.snapshot.chunk.size': int('The number of rows that an incremental snapshot reads at once.', {
     default: 1024,

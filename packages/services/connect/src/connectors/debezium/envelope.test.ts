@@ -56,8 +56,8 @@ describe('hidden columns', () => {
 
   it.each([
     ['column.mask.with.four.chars', 'a', 'Write column.mask.with.N.chars'],
-    ['column.mask.hash.SHA-999.with.salt.a', 'a', 'not a hash algorithm'],
-    ['column.truncate.to.3.chars', '(', 'not a pattern'],
+    ['column.mask.hash.SHA-999.with.salt.a', 'a', 'not a supported hash algorithm'],
+    ['column.truncate.to.3.chars', '(', 'invalid pattern'],
     ['snapshot.select.statement.overrides', 'shop.goods', 'to the query'],
     ['snapshot.select.statement.overrides.shop.goods', 'select 1', 'Add the table'],
   ])('refuses %s=%s', (name, value, problem) => {
@@ -129,7 +129,9 @@ it('adjusts names for Avro', () => {
   ])
   expect(schemaName('my-shop.goods.Key', 'avro')).toBe('my_shop.goods.Key')
   const columns = [columnOf('a b'), columnOf('a_b')]
-  expect(() => rowOf({ 'field.name.adjustment.mode': 'AVRO' }, ['1', '2'], columns)).toThrow('get the name a_b')
+  expect(() => rowOf({ 'field.name.adjustment.mode': 'AVRO' }, ['1', '2'], columns)).toThrow(
+    'map to the field name a_b',
+  )
 })
 
 it('puts the columns of a query into the order of the table', () => {

@@ -30,7 +30,7 @@ export function validatePatterns(patterns: readonly string[]): string | null {
     try {
       compilePattern(pattern)
     } catch (error) {
-      return `${pattern} is not a pattern: ${(error as Error).message}`
+      return `invalid pattern ${pattern}: ${(error as Error).message}`
     }
   }
   return null

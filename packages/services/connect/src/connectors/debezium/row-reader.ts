@@ -35,7 +35,7 @@ export class RowReader {
     const duplicate = fields.find((field, at) => fields.findIndex((other) => other.name === field.name) < at)
     if (duplicate !== undefined) {
       throw new ConfigError(
-        `two columns of ${this.#table} get the name ${duplicate.name}. Set field.name.adjustment.mode=avro_unicode`,
+        `two columns of ${this.#table} map to the field name ${duplicate.name}. Set field.name.adjustment.mode=avro_unicode`,
       )
     }
     this.schema = { type: 'struct', fields, name }
@@ -64,7 +64,9 @@ export class RowReader {
     const problem = `the column ${this.#table}.${name}: ${error.message}`
     const isTolerated = mode === 'default' ? error instanceof NotFiniteError : mode !== 'fail'
     if (!isTolerated || this.#isKey || schema.optional !== true) throw new DataError(problem, { cause: error })
-    if (mode !== 'skip' && !this.#warned.has(name)) logger.log('warn', 'values are sent as null', { reason: problem })
+    if (mode !== 'skip' && !this.#warned.has(name)) {
+      logger.log('warn', 'sending null for column values that cannot be converted', { reason: problem })
+    }
     this.#warned.add(name)
     return null
   }

@@ -70,7 +70,7 @@ function isoOf(kind: 'date' | 'time' | 'timestamp', us: bigint): string {
 }
 
 export function integerOf(value: bigint, bits: 32 | 64): number | bigint {
-  if (BigInt.asIntN(bits, value) !== value) throw new DataError(`the value does not fit into an int${bits}`)
+  if (BigInt.asIntN(bits, value) !== value) throw new DataError(`the value is out of range for int${bits}`)
   return exactNumber(value)
 }
 

@@ -69,7 +69,9 @@ export class BulkWriter {
     const taken = conflicts.filter(({ operation }) => operation.action === 'create')
     const outranked = conflicts.filter(({ operation }) => operation.version?.version_type === 'external_gte')
     const [remaining] = await this.#send([...(await this.#relocate(taken)), ...(await this.#override(outranked))])
-    if (remaining !== undefined) throw new RetriableError(`another client changes a document: ${remaining.reason}`)
+    if (remaining !== undefined) {
+      throw new RetriableError(`another client modified a document concurrently: ${remaining.reason}`)
+    }
   }
 
   /** An id from an offset is taken after a replay, or by a record of another log. That document must be kept. */
@@ -146,13 +148,15 @@ function resultsOf(operations: readonly Operation[], response: HttpResponse): It
 
 /** Throws unless the result is a success, an expected conflict or a malformed document. */
 function checkResult({ action, version, target }: Operation, { status, error }: ItemResult): void {
-  if (status === 429 || status >= 500) throw new RetriableError(`the server is busy: ${error?.reason ?? status}`)
+  if (status === 429 || status >= 500) {
+    throw new RetriableError(`Elasticsearch is overloaded: ${error?.reason ?? status}`)
+  }
   if (error === undefined) {
     if (status < 300 || (status === 404 && action === 'delete')) return
     throw new RetriableError(`the index ${target._index} did not confirm a write (status ${status})`)
   }
   if (status === CONFLICT && (action === 'create' || version !== null)) return
   if (MALFORMED_ERRORS.has(error.type) && !INDEX_FAULT.test(error.reason)) return
-  const message = `the index ${target._index} refuses writes: ${error.type}: ${error.reason}`
+  const message = `the index ${target._index} is rejecting writes: ${error.type}: ${error.reason}`
   throw status === CONFLICT || UNAVAILABLE_ERRORS.has(error.type) ? new RetriableError(message) : new Error(message)
 }

@@ -55,7 +55,7 @@ export class SearchClient {
 /** Throws on an error response. */
 export function requireSuccess(response: HttpResponse, purpose: string): HttpResponse {
   if (response.ok) return response
-  throw new Error(`the server refuses ${purpose}: ${reasonOf(response)}`)
+  throw new Error(`Elasticsearch refused ${purpose}: ${reasonOf(response)}`)
 }
 
 function reasonOf(response: HttpResponse): string {

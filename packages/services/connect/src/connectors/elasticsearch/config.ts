@@ -34,7 +34,7 @@ export interface SearchConfig {
 export const searchConfig: ConfigDefOf<SearchConfig> = {
   'connection.url': list('The server URLs, such as `http://localhost:9200`.', {
     check: (urls: readonly string[]) =>
-      urls.length > 0 && urls.every((url) => URL.canParse(url)) ? null : 'Not a URL',
+      urls.length > 0 && urls.every((url) => URL.canParse(url)) ? null : 'Not a valid URL',
   }),
   'connection.username': string('The user name.', { default: null }),
   'connection.password': password("The user's password.", { default: null }),

@@ -46,22 +46,22 @@ export function operationOf(config: SearchConfig, record: SinkRecord): Operation
   }
   const target = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
   if (target._id === '' || Buffer.byteLength(target._id) > MAX_ID_BYTES) {
-    throw new DataError(`the id of a document must have 1 to ${MAX_ID_BYTES} bytes`)
+    throw new DataError(`a document id must be 1 to ${MAX_ID_BYTES} bytes long`)
   }
   // Updates cannot have external versions, so the version of an upserted document is unrelated to any offset.
   const isUpsert = config['write.method'].toUpperCase() === 'UPSERT'
   const version = ignoresKey || isUpsert ? null : versionOf(config, record)
   if (value === null) return { record, action: 'delete', target, version, source: null }
   const document = toJson(valueSchema, value, { decimals: 'NUMERIC', useDefaults: 'if-required' })
-  if (!isFields(document)) throw new DataError('a document needs a value that is an object with fields')
+  if (!isFields(document)) throw new DataError('the record value must be a struct or a map to be indexed as a document')
   const keyedAction = isUpsert ? 'update' : 'index'
   return { record, action: ignoresKey ? 'create' : keyedAction, target, version, source: JSON.stringify(document) }
 }
 
 function idOf({ key, keySchema }: SinkRecord): string {
-  if (key === null) throw new DataError('the record has no key for the id of the document. See key.ignore')
+  if (key === null) throw new DataError('the record has no key to use as the document id. See key.ignore')
   if (typeof key !== 'object') return textOf(keySchema, key)
-  throw new DataError('the id of a document must be a string or a number, and not an object. See key.ignore')
+  throw new DataError('a document id must be a string or a number, not an object. See key.ignore')
 }
 
 function versionOf(config: SearchConfig, { headers, offset }: SinkRecord): Operation['version'] {
@@ -69,5 +69,5 @@ function versionOf(config: SearchConfig, { headers, offset }: SinkRecord): Opera
   if (name === null) return { version: offset, version_type: 'external_gte' }
   const version = Number(headers.findLast(({ key }) => key === name)?.value ?? Number.NaN)
   if (Number.isSafeInteger(version) && version >= 0) return { version, version_type: 'external' }
-  throw new DataError(`the header ${name} is not a version`)
+  throw new DataError(`the header ${name} is not a valid document version`)
 }

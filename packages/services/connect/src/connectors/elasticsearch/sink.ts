@@ -53,7 +53,7 @@ export const elasticsearchSink: Connector = sinkConnector({
 
     const warn = ({ topic, partition, offset }: SinkRecord, type: string, reason: string): void => {
       const error = `${type}: ${hasSecrets?.() === true ? HIDDEN_REASON : reason}`
-      logger.log('warn', 'a document was refused', { connector: name, topic, partition, offset, error })
+      logger.log('warn', 'Elasticsearch rejected a document', { connector: name, topic, partition, offset, error })
     }
 
     const onMalformed = async (record: SinkRecord, { type, reason }: ItemError): Promise<void> => {

@@ -82,7 +82,7 @@ export class Endpoint {
     const { host, status } = response
     // Lambda responds with 200 even if the function threw.
     if ('x-amz-function-error' in response.headers) {
-      throw new RecordRejectedError(`the function at ${host} has failed`)
+      throw new RecordRejectedError(`the function at ${host} failed`)
     }
     if (response.ok) return true
     const message = `${host} responded with ${status}`
@@ -94,7 +94,9 @@ export class Endpoint {
       this.#context.reportRetry(message)
       return false
     }
-    if (status < 400) throw new ConfigError(`${message}. The sink follows no redirect: put the new address in http.url`)
+    if (status < 400) {
+      throw new ConfigError(`${message}. The sink does not follow redirects: put the new address in http.url`)
+    }
     const isRecordError = this.#config['http.record.errors'].includes(String(status))
     if (isRecordError) throw new RecordRejectedError(message, status === 413)
     throw UNAVAILABLE_STATUSES.has(status) ? new UnavailableError(message) : new Error(message)

@@ -156,12 +156,12 @@ function jsonOf(data: Buffer): string {
     JSON.parse(text)
     return text
   } catch {
-    throw new DataError('the value is not JSON. If it should not be, set http.headers.content.type')
+    throw new DataError('the value is not valid JSON. To send another format, set http.headers.content.type')
   }
 }
 
 function utf8Of(bytes: Buffer, what: string): string {
-  if (!isUtf8(bytes)) throw new DataError(`${what} is not UTF-8`)
+  if (!isUtf8(bytes)) throw new DataError(`${what} is not valid UTF-8`)
   return bytes.toString()
 }
 

@@ -154,7 +154,7 @@ it('CloudEvents keep large numbers and bytes, and a record that does not fit blo
 
 it.each([
   [{ ...BATCHES, 'http.format': 'cloudevents-binary' }, 'Use http.format=cloudevents-structured'],
-  [{ 'http.webhook.secret': 'my-secret' }, 'Write whsec_'],
+  [{ 'http.webhook.secret': 'my-secret' }, 'Expected whsec_'],
 ])('refuses %j', async (settings, advice) => {
   const created = JSON.stringify((await start(['a'], settings, () => {})).created)
   expect(created).toContain(advice)

@@ -31,7 +31,7 @@ const MAX_CONCURRENCY = 500
 
 export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
   'http.url': string('The URL to POST records to.', {
-    check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
+    check: (url: string) => (URL.canParse(url) ? null : 'Not a valid URL'),
   }),
   'http.format': string("The request format: plain values, Lambda's Kafka event, or CloudEvents.", {
     default: 'value',
@@ -50,7 +50,7 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
       check: (text: string) =>
         text.split(' ').every((one) => /^whsec_[A-Za-z\d+/]{32,}={0,2}$/.test(one))
           ? null
-          : 'Write whsec_ and at least 24 random bytes as base64',
+          : 'Expected whsec_ followed by at least 24 random bytes as base64',
     },
   ),
   'http.timeout': int('The request timeout, in seconds.', { default: 30 }),
@@ -68,7 +68,7 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
       check: (all: readonly string[]) =>
         all.every((one) => /^(?:[45]\d\d|timeout)$/.test(one) && one !== '429')
           ? null
-          : 'Write statuses from 400 to 599 other than 429, or timeout',
+          : 'Expected statuses from 400 to 599 other than 429, or timeout',
     },
   ),
   'cloudevents.type': string('The CloudEvent type for records without a `ce_type` header.', {

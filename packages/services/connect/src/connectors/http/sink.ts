@@ -36,13 +36,14 @@ export const httpSink: Connector = sinkConnector({
 function validate(config: HttpSinkConfig): Record<string, string> {
   const problems: Record<string, string> = {}
   if (config['http.format'] === 'cloudevents-binary' && config['batching.enabled']) {
-    problems['batching.enabled'] = 'The binary mode has one event in a request. Use http.format=cloudevents-structured'
+    problems['batching.enabled'] =
+      'Binary mode sends only one event per request. Use http.format=cloudevents-structured'
   }
   if (config['aws.lambda.region'] === null) {
     const key = config['aws.access.key.id'] ?? config['aws.secret.access.key']
-    if (key !== null) problems['aws.lambda.region'] = 'An access key needs the region of the function'
+    if (key !== null) problems['aws.lambda.region'] = 'A region is required with an access key'
   } else if (config['http.headers.authorization'] !== null) {
-    problems['http.headers.authorization'] = 'The signature for AWS needs this header. Remove one of them'
+    problems['http.headers.authorization'] = 'This header conflicts with AWS request signing. Remove one of them'
   }
   return problems
 }

@@ -14,7 +14,7 @@ const OFFSET = '${offset}'
 
 const config = {
   'http.url': string(`The URL to poll for JSON. ${OFFSET} is replaced with the offset of the last item.`, {
-    check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a URL'),
+    check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a valid URL'),
   }),
   'http.headers.authorization': password('The value of the `authorization` header.', { default: null }),
   'http.timeout': int('The request timeout, in seconds.', { default: 30 }),
@@ -38,7 +38,7 @@ export const httpSource: Connector = sourceConnector({
   validate: ({ 'http.url': url, 'offset.field': field }) =>
     url.includes(OFFSET) === (field !== '')
       ? {}
-      : { 'offset.field': `Set both this field and ${OFFSET} in http.url, or none of them` },
+      : { 'offset.field': `Set both this field and ${OFFSET} in http.url, or neither` },
   read: (context) => {
     const { config: settings, signal } = context
     // The address may contain a password, so it is not stored.
@@ -127,7 +127,7 @@ function fieldAt(json: unknown, path: string): unknown {
 function textAt(item: unknown, path: string): string {
   const found = fieldAt(item, path)
   if (typeof found === 'object' && !(found instanceof Decimal)) {
-    throw new DataError(`the field ${path} must be a string or a number, and not ${kindOf(found)}`)
+    throw new DataError(`the field ${path} must be a string or a number, not ${kindOf(found)}`)
   }
   return String(found as string | number | bigint)
 }

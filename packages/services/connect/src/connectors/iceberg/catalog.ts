@@ -63,8 +63,9 @@ export class Catalog {
     const query = warehouse === null ? '' : `?warehouse=${encodeURIComponent(warehouse)}`
     const response = await this.#request('GET', `/v1/config${query}`)
     const body = requireSuccess(response, 'to return its configuration').tryJson(CatalogConfig)
-    if (body === undefined)
+    if (body === undefined) {
       throw new ConfigError('the server is not an Iceberg REST catalog. Check iceberg.catalog.uri')
+    }
     this.#settings = {
       ...settingsOf(asFields(body['defaults'])),
       ...this.#connectorSettings,
@@ -87,8 +88,9 @@ export class Catalog {
       const namespace = levels.slice(0, count)
       const response = await this.#request('POST', `${await this.#root()}/namespaces`, { namespace, properties: {} })
       // A user may be allowed to create tables only.
-      if (response.status !== 409 && response.status !== 403)
+      if (response.status !== 409 && response.status !== 403) {
         requireSuccess(response, `to create ${namespace.join('.')}`)
+      }
     }
     const response = await this.#request('POST', path, { name: levels.at(-1), ...definition })
     if (response.status !== 409) requireSuccess(response, `to create ${name}`)
@@ -167,7 +169,7 @@ export class Catalog {
     const headers = { 'content-type': 'application/x-www-form-urlencoded', ...this.#headers }
     const response = await this.#send({ url, method: 'POST', headers, body: body.toString() })
     const token = requireSuccess(response, 'a token').tryJson(TokenResponse)?.access_token
-    if (token === undefined) throw new ConfigError(`${response.host} has sent no access token`)
+    if (token === undefined) throw new ConfigError(`${response.host} returned no access token`)
     return token
   }
 
@@ -196,7 +198,7 @@ function requireSuccess(response: HttpResponse, purpose: string): HttpResponse {
   const isLogin = response.status === 401 || response.status === 403
   const fix = isLogin ? 'token, credential or rest.sigv4-enabled' : 'uri and warehouse'
   const hint = isLogin || response.status === 404 ? `. Check iceberg.catalog.${fix}` : ''
-  throw new ConfigError(`the catalog refuses ${purpose}: ${reasonOf(response)}${hint}`)
+  throw new ConfigError(`the catalog refused ${purpose}: ${reasonOf(response)}${hint}`)
 }
 
 function reasonOf(response: HttpResponse): string {

@@ -61,7 +61,7 @@ export class SchemaDraft {
     if (schema !== null && this.#seenSchemas.has(schema)) return
     const { lastId } = this
     try {
-      if (!isFields(value)) throw new DataError('a table has columns, so each value must be an object with fields')
+      if (!isFields(value)) throw new DataError('the record value must be a struct or a map to be written to a table')
       const sample = { schema: schema?.type === 'struct' ? schema : null, value }
       const widened = this.#widen(this.schema, sample, 0, 0) as TableSchema
       if (this.lastId > lastId) checkNames(widened, '', new Set())
@@ -75,7 +75,7 @@ export class SchemaDraft {
 
   /** `type` is null for a new column. Returns null if no type can be inferred, as from null or an empty array. */
   #widen(type: Type | null, sample: Sample, id: number, depth: number): Type | null {
-    if (depth > MAX_DEPTH) throw new DataError(`the value has more than ${MAX_DEPTH} levels`)
+    if (depth > MAX_DEPTH) throw new DataError(`the value is nested more than ${MAX_DEPTH} levels deep`)
     const kind = kindOf(sample)
     if (kind === null) return type
     if (kind !== 'struct' && kind !== 'list' && kind !== 'map') {
@@ -126,7 +126,7 @@ export class SchemaDraft {
     const missing = new Map(columns)
     for (const sample of samples) {
       if (sample.name === '') throw new DataError('a field has no name')
-      if (!sample.name.isWellFormed()) throw new DataError('the name of a field is not valid Unicode')
+      if (!sample.name.isWellFormed()) throw new DataError('a field name is not valid Unicode')
       const key = keyOf(sample.name)
       // A column added to an existing struct must be optional, because older rows lack it.
       const column = this.#widenColumn(columns.get(key), sample.name, sample, before.length === 0, depth)
@@ -184,7 +184,7 @@ const isInt = (value: unknown): boolean => typeof value === 'number' && (value |
 function kindOf({ schema, value }: Sample): string | null {
   if (schema?.name === LogicalType.decimal) {
     const scale = scaleOf(schema)
-    if (scale > MAX_DIGITS) throw new DataError(`a decimal of Iceberg has at most ${MAX_DIGITS} digits`)
+    if (scale > MAX_DIGITS) throw new DataError(`an Iceberg decimal supports at most ${MAX_DIGITS} digits`)
     return `decimal(${MAX_DIGITS}, ${Math.max(scale, 0)})`
   }
   if (schema?.type === 'array') return 'list'

@@ -195,7 +195,7 @@ it('stops if the table, or a topic without an id, was recreated', async () => {
   const lake = await Lake.start()
   const task = await lake.task()
   await store(task, 0, 5)
-  await expect((await lake.task()).write([{ ...recordOf(0), timestamp: 2000 }])).rejects.toThrow('created again')
+  await expect((await lake.task()).write([{ ...recordOf(0), timestamp: 2000 }])).rejects.toThrow('recreated')
   lake.orders['table-uuid'] = 'another'
   await expect(store(task, 5, 6)).rejects.toThrow('shop.orders was dropped')
 })

@@ -45,7 +45,7 @@ const unset = { default: null } as const
 const off = { default: false } as const
 const duration = between(1, 2 ** 31 - 1)
 const url = (text: string): string | null =>
-  /^https?:\/\/[^@?#]+$/.test(text) && URL.canParse(text) ? null : 'Not an HTTP URL without a login and a query'
+  /^https?:\/\/[^@?#]+$/.test(text) && URL.canParse(text) ? null : 'Must be an HTTP URL without credentials or a query'
 
 export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   'iceberg.tables': list('The destination tables, such as `shop.orders`.', { default: [], importance: 'HIGH' }),

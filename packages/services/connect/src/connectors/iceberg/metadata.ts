@@ -162,7 +162,9 @@ export function parseTable(name: string, body: unknown): Table {
   const found: Metadata = output.metadata
   const schema = found.schemas.find((one) => one['schema-id'] === found['current-schema-id'])
   const spec = found['partition-specs'].find((one) => one['spec-id'] === found['default-spec-id'])?.fields
-  if (schema === undefined || spec === undefined) throw new Error(`the table ${name} lacks its schema or its spec`)
+  if (schema === undefined || spec === undefined) {
+    throw new Error(`the table ${name} is missing its current schema or partition spec`)
+  }
   const [credentials] = output['storage-credentials']
     .filter(({ prefix }) => `${found.location}/`.startsWith(prefix))
     .sort((a, b) => b.prefix.length - a.prefix.length)

@@ -29,7 +29,7 @@ export function readPartitionBy(text: string): { column: string; transform: stri
     const [, name, column, width] = /^(\w+?)s?\(([^(),]+)(?:,\s*([1-9]\d{0,8})\s*)?\)$/.exec(term.trim()) ?? []
     if (name === undefined || !(width === undefined ? TEMPORAL_TRANSFORM : /^(bucket|truncate)$/).test(name)) {
       const forms = 'COLUMN, year(COLUMN), month, day, hour, bucket(COLUMN, COUNT) or truncate(COLUMN, WIDTH)'
-      throw new ConfigError(`"${term.trim()}" is not a partition field. Write ${forms}`)
+      throw new ConfigError(`invalid partition field "${term.trim()}". Expected ${forms}`)
     }
     return { column: column!.trim(), transform: width === undefined ? name : `${name}[${width}]` }
   })
@@ -40,7 +40,7 @@ export function buildPartitionSpec(draft: TableSchema, partitionBy: string): [Ta
   let schema = draft
   const spec = readPartitionBy(partitionBy).map(({ column, transform }, at) => {
     const leaf = leavesOf(schema).find(({ path }) => path.join('.') === column)
-    if (leaf === undefined) throw new ConfigError(`the first records have no field ${column} for the partitions`)
+    if (leaf === undefined) throw new ConfigError(`the first records have no partition field ${column}`)
     if (TEMPORAL_TRANSFORM.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
       schema = withTimestamp(schema, leaf.id)
     } else {
@@ -98,7 +98,7 @@ export function transformOf(transform: string, type: string): Transform {
   if (width !== undefined && name === 'truncate' && /^(int|long|decimal.*|string|binary)$/.test(type)) {
     return { type, apply: (value) => truncate(value, Number(width), type) }
   }
-  throw new ConfigError(`the partition transform ${transform} is not possible for the type ${type}`)
+  throw new ConfigError(`the partition transform ${transform} is not supported for the type ${type}`)
 }
 
 const floorTo = (value: bigint, step: bigint): bigint => value - (((value % step) + step) % step)

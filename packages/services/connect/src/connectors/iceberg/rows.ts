@@ -32,7 +32,9 @@ export function rowReader(
       if ((value ?? null) === null && !required) return null
       const converted = (value ?? null) === null ? undefined : convert(value, schema)
       if (converted === undefined) {
-        throw new DataError(`${path || 'the value'} (${kindOf(value)}) does not fit the type ${expected} in the table`)
+        throw new DataError(
+          `${path || 'the value'} (${kindOf(value)}) does not match the type ${expected} in the table`,
+        )
       }
       if (typeof converted === 'string' || converted instanceof Uint8Array) size += converted.length
       return converted
@@ -71,7 +73,7 @@ export function rowReader(
         const at = columnIndexes.get(keyOf(name))
         if (at === undefined) onUnknown(below + name)
         else if (given[at] === undefined) given[at] = one
-        else throw new DataError(`two fields belong to the column ${below}${columns[at]!.name}`)
+        else throw new DataError(`two fields map to the column ${below}${columns[at]!.name}`)
       }
       return Object.fromEntries(
         columns.map(({ name }, at) => [name, converters[at]!(given[at], schemas[at] ?? schema?.values)]),

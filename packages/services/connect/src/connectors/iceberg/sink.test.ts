@@ -37,8 +37,8 @@ it('finds columns in JSON, adds new ones, and rejects what does not fit', async 
     },
   ])
   expect(lake.rejected).toEqual([
-    '2: a table has columns, so each value must be an object with fields',
-    '3: n (a number) does not fit the type long in the table',
+    '2: the record value must be a struct or a map to be written to a table',
+    '3: n (a number) does not match the type long in the table',
   ])
   const partitions = (await lake.entries()).map(({ data_file }) => data_file['partition'])
   expect(partitions).toEqual([{ at_day: null }, { at_day: 1 }, { at_day: 0 }])
@@ -89,7 +89,10 @@ it('rejects values that are too deep or too wide', async () => {
   const deep: unknown = JSON.parse(`${'{"a":'.repeat(50)}1${'}'.repeat(50)}`)
   const wide = Object.fromEntries(Array.from({ length: 10_001 }, (_, at) => [`c${at}`, 1]))
   await (await lake.task()).write([recordOf(0, deep), recordOf(1, wide), recordOf(2)])
-  expect(lake.rejected).toEqual(['0: the value has more than 32 levels', '1: the table would have over 10000 columns'])
+  expect(lake.rejected).toEqual([
+    '0: the value is nested more than 32 levels deep',
+    '1: the table would have over 10000 columns',
+  ])
   expect(lake.orders['last-column-id']).toBe(1)
 })
 
@@ -142,9 +145,11 @@ it('logs in with a token or OAuth2, and takes new credentials from the catalog',
 
 it('refuses tables and settings that it cannot follow', async () => {
   const lake = await Lake.start()
-  await expect(lake.task({ 'iceberg.tables.auto-create-enabled': 'false' })).rejects.toThrow('there is no table')
+  await expect(lake.task({ 'iceberg.tables.auto-create-enabled': 'false' })).rejects.toThrow(
+    'does not exist. Create it',
+  )
   await expect(lake.task({ 'iceberg.tables.default-partition-by': 'week(at)' })).rejects.toThrow(
-    'is not a partition field',
+    'invalid partition field',
   )
   await expect(lake.task({ 'iceberg.table.shop.typo.partition-by': 'n' })).rejects.toThrow('Add shop.typo')
   await (await lake.task()).write([recordOf(0)])

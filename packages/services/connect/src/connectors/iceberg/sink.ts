@@ -169,7 +169,7 @@ export class IcebergTask implements SinkTask {
     let found = value
     for (const name of field.split('.')) found = isFields(found) && Object.hasOwn(found, name) ? found[name] : null
     if (!['string', 'number', 'bigint', 'boolean'].includes(typeof found)) {
-      throw new DataError(`the record has no text or number in the route field ${field}`)
+      throw new DataError(`the record has no string or number in the route field ${field}`)
     }
     const route = String(found)
     if (isDynamic) return [route.toLowerCase()]
@@ -178,11 +178,11 @@ export class IcebergTask implements SinkTask {
 
   async #writerOf(table: string): Promise<TableWriter> {
     const Failure = this.#context.config['iceberg.tables.dynamic-enabled'] ? DataError : ConfigError
-    if (!TABLE_NAME.test(table)) throw new Failure('the name of a table must be NAMESPACE.TABLE')
-    if (this.#writers.size >= MAX_TABLES) throw new Failure(`a task writes at most ${MAX_TABLES} tables`)
+    if (!TABLE_NAME.test(table)) throw new Failure('a table name must have the form NAMESPACE.TABLE')
+    if (this.#writers.size >= MAX_TABLES) throw new Failure(`a task can write to at most ${MAX_TABLES} tables`)
     const writer = new TableWriter(table, this.#writerContext)
     if (!(await writer.isUsable())) {
-      throw new Failure(`there is no table ${table}. Create it, or set iceberg.tables.auto-create-enabled=true`)
+      throw new Failure(`table ${table} does not exist. Create it, or set iceberg.tables.auto-create-enabled=true`)
     }
     this.#writers.set(table, writer)
     return writer
@@ -203,7 +203,7 @@ function validateConfig(config: IcebergConfig, props: Props): Readonly<Record<st
   } else if (!tables.every((table) => TABLE_NAME.test(table))) {
     problems['iceberg.tables'] = 'Write NAMESPACE.TABLE'
   }
-  if (isDynamic && !hasRoute) problems['iceberg.tables.route-field'] = 'Name the field that has the table'
+  if (isDynamic && !hasRoute) problems['iceberg.tables.route-field'] = 'Specify the field that contains the table name'
   for (const table of tables) {
     if (hasRoute === (props[`iceberg.table.${table}.route-regex`] !== undefined)) continue
     problems['iceberg.tables.route-field'] = `Set both this and iceberg.table.${table}.route-regex, or neither`
@@ -226,9 +226,10 @@ function validateAuthentication(config: IcebergConfig): Readonly<Record<string, 
   const hasLogin = (config['iceberg.catalog.token'] ?? config['iceberg.catalog.credential']) !== null
   const type = config['iceberg.catalog.rest.auth.type']
   if (hasLogin ? usesSigV4(config) || type === 'none' : type === 'oauth2') {
-    problems['iceberg.catalog.rest.auth.type'] = 'Only oauth2 has iceberg.catalog.token or credential, and it needs one'
+    problems['iceberg.catalog.rest.auth.type'] =
+      'oauth2 requires iceberg.catalog.token or credential, and other authentication types accept neither'
   }
   const region = config['iceberg.catalog.rest.signing-region'] ?? config['iceberg.catalog.client.region']
-  if (usesSigV4(config) && region === null) problems['iceberg.catalog.rest.signing-region'] = 'SigV4 needs a region'
+  if (usesSigV4(config) && region === null) problems['iceberg.catalog.rest.signing-region'] = 'SigV4 requires a region'
   return problems
 }

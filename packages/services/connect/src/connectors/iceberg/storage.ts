@@ -24,10 +24,12 @@ export class Storage {
   /** Applies the table's storage settings. The catalog may vend new credentials on every load. */
   async use({ name, config, properties }: Table): Promise<void> {
     const isEncrypted = properties['encryption.key-id'] !== undefined || (config['s3.sse.type'] ?? 'none') !== 'none'
-    if (isEncrypted) throw new ConfigError(`${name} asks for encryption. Use the default encryption of the bucket`)
+    if (isEncrypted) {
+      throw new ConfigError(`${name} requests encryption, which is not supported. Use the bucket's default encryption`)
+    }
     if (config['s3.remote-signing-enabled'] === 'true' && config['s3.access-key-id'] === undefined) {
       throw new ConfigError(
-        `${name} asks for remote signing. Set iceberg.catalog.header.X-Iceberg-Access-Delegation=vended-credentials`,
+        `${name} requests remote signing, which is not supported. Set iceberg.catalog.header.X-Iceberg-Access-Delegation=vended-credentials`,
       )
     }
     const pathStyle = config['s3.path-style-access']
@@ -65,7 +67,7 @@ export class Storage {
 
   async #withStore<T>(location: string, work: (store: ObjectStore, key: string) => Promise<T>): Promise<T> {
     const [, bucket, key] = /^s3[an]?:\/\/([\w.-]+)\/(.+)$/s.exec(location) ?? []
-    if (bucket === undefined) throw new ConfigError(`the sink writes only tables in S3, and not ${location}`)
+    if (bucket === undefined) throw new ConfigError(`the sink writes only tables in S3, not ${location}`)
     const store = this.#stores.get(bucket) ?? this.#openStore(`s3://${bucket}`, this.#options)
     this.#stores.set(bucket, store)
     if (this.#stores.size > MAX_BUCKETS) throw new ConfigError(`a table has files in over ${MAX_BUCKETS} buckets`)

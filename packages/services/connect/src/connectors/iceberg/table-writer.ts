@@ -211,7 +211,7 @@ export class TableWriter {
     if (position === undefined || !covers(position, record)) return true
     if (record.timestamp <= position.timestamp) return false
     throw new ConfigError(
-      `${this.#name} has the records of ${source} before offset ${position.offset}, but not the one at ${record.offset}. If the topic was created again, give the connector a new name, or remove the property ${this.#positionsProperty} of the table`,
+      `${this.#name} has the records of ${source} before offset ${position.offset}, but not the one at ${record.offset}. If the topic was recreated, give the connector a new name, or remove the property ${this.#positionsProperty} of the table`,
     )
   }
 
@@ -330,7 +330,7 @@ export class TableWriter {
     if (config['iceberg.tables.evolve-schema-enabled']) return
     if (this.#unknownFields.has(field) || this.#unknownFields.size >= MAX_WARNINGS) return
     this.#unknownFields.add(field)
-    const message = 'a field has no column, and is left out. See iceberg.tables.evolve-schema-enabled'
+    const message = 'omitting a field that has no column. See iceberg.tables.evolve-schema-enabled'
     logger.log('warn', message, { connector: name, table: this.#name, field: field.slice(0, 200) })
   }
 

@@ -31,8 +31,8 @@ it.each([
 })
 
 it('refuses times that the schema cannot hold', () => {
-  for (const type of [DATE, TIMESTAMP]) expect(() => json(postgres(type), 'infinity')).toThrow('cannot hold')
-  for (const text of ['25:00:00', '-01:00:00']) expect(() => json(mysql(11), text)).toThrow('cannot hold')
+  for (const type of [DATE, TIMESTAMP]) expect(() => json(postgres(type), 'infinity')).toThrow('out of range')
+  for (const text of ['25:00:00', '-01:00:00']) expect(() => json(mysql(11), text)).toThrow('out of range')
 })
 
 function mapped(column: Column, props: Record<string, string>, raw: string): unknown {

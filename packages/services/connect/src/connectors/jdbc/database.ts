@@ -117,7 +117,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
 
 /** The URL may contain a password, so no error shows it. */
 const INVALID_URL =
-  'The URL cannot be read. It must be jdbc:postgresql://HOST:PORT/DATABASE, jdbc:mysql://HOST:PORT/DATABASE or jdbc:sqlite:FILE. Write special characters as in web addresses'
+  'Invalid URL. Expected jdbc:postgresql://HOST:PORT/DATABASE, jdbc:mysql://HOST:PORT/DATABASE or jdbc:sqlite:FILE, with special characters percent-encoded'
 
 export async function openDatabase(config: ConnectionConfig): Promise<Database> {
   const problem = validateUrl(config['connection.url'])

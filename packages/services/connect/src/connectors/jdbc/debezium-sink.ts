@@ -86,7 +86,7 @@ function validateConfig(config: SinkConfig): Readonly<Record<string, string>> {
     problems['delete.enabled'] = 'Needs primary.key.mode=record_key'
   }
   if (config['insert.mode'] !== 'insert' && keys === 'none') {
-    problems['primary.key.mode'] = `insert.mode=${config['insert.mode']} needs a primary key`
+    problems['primary.key.mode'] = `insert.mode=${config['insert.mode']} requires a primary key`
   }
   if (keys === 'kafka' && names.length !== 0 && names.length !== 3) {
     problems['primary.key.fields'] = 'Must name three columns: for topic, partition and offset'
@@ -145,7 +145,7 @@ function tableOf(format: string, topic: string, event: Fields | null): string {
   return format.replaceAll(/\$\{(?:topic|source\.(\w+))\}/g, (all, field: string | undefined) => {
     if (field === undefined) return topic.replaceAll('.', '_')
     const value = (event?.['source'] as Fields | undefined)?.[field]
-    if (typeof value !== 'string') throw new DataError(`the record has no string for ${all} in the name of the table`)
+    if (typeof value !== 'string') throw new DataError(`the record has no string for ${all} in the table name`)
     return value
   })
 }

@@ -210,7 +210,9 @@ export class MySql implements Database {
       // The first login with this method needs TLS.
       const needsTls = mode === 'disabled' && (error as Error).message.includes('caching_sha2_password')
       if (needsTls) return await this.#open('required')
-      throw code.startsWith('HANDSHAKE_') ? new ConfigError(`TLS has failed: ${(error as Error).message}`) : error
+      throw code.startsWith('HANDSHAKE_')
+        ? new ConfigError(`the TLS handshake failed: ${(error as Error).message}`)
+        : error
     }
   }
 

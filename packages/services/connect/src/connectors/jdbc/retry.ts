@@ -32,7 +32,7 @@ export async function backOffOrThrow(
 ): Promise<void> {
   const message = error instanceof Error ? error.message : String(error)
   if (database.failure(error) !== 'transient' || retriesLeft <= 0 || signal.aborted) {
-    throw new Error(`the database cannot be used: ${message}`, { cause: error })
+    throw new Error(`database unavailable: ${message}`, { cause: error })
   }
   reportRetry(message)
   await database.close().catch(() => {})

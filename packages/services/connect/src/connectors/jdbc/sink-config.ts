@@ -87,7 +87,7 @@ export function validateSinkConfig(config: SinkConfig): Readonly<Record<string, 
   if (url !== null) problems['connection.url'] = url
   if (config['delete.enabled'] && keys !== 'record_key') problems['delete.enabled'] = 'Needs pk.mode=record_key'
   if (config['insert.mode'].startsWith('up') && keys === 'none') {
-    problems['pk.mode'] = `insert.mode=${config['insert.mode']} needs a primary key`
+    problems['pk.mode'] = `insert.mode=${config['insert.mode']} requires a primary key`
   }
   if (keys === 'kafka' && names.length !== 0 && names.length !== 3) {
     problems['pk.fields'] = 'Must name three columns: for topic, partition and offset'

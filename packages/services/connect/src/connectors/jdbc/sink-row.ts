@@ -62,7 +62,7 @@ export function keysOf(rule: KeyRule, record: SinkRecord): readonly Cell[] {
     return pickKeyCells(cellsOf(record.value, record.valueSchema, 'the value', usesDefaults), rule, 'value')
   }
   if (mode === 'record_header') return pickKeyCells(record.headers.map(headerCell), rule, 'list of headers')
-  if (record.key === null) throw new DataError(`the record has no key, and ${prefix}.mode=record_key needs one`)
+  if (record.key === null) throw new DataError(`the record has no key, and ${prefix}.mode=record_key requires one`)
   if (isFields(record.key)) {
     return pickKeyCells(cellsOf(record.key, record.keySchema, 'the key', usesDefaults), rule, 'key')
   }
@@ -93,7 +93,7 @@ function pickKeyCells(cells: readonly Cell[], { names, prefix }: KeyRule, part: 
   if (names.length === 0) return cells
   return names.map((name) => {
     const cell = cells.find(({ column }) => column === name)
-    if (cell === undefined) throw new DataError(`the ${part} has no field ${name}, but ${prefix}.fields names it`)
+    if (cell === undefined) throw new DataError(`the ${part} has no field ${name}, which is listed in ${prefix}.fields`)
     return cell
   })
 }

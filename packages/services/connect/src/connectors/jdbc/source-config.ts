@@ -48,7 +48,7 @@ export function parseMapping(entry: string): readonly [pattern: string, columns:
 function mappings(doc: string): ConfigKey<readonly string[]> {
   const check = (all: readonly string[]): string | null => {
     const found = all.map((entry) => parseMapping(entry)[0])
-    return found.includes('') ? 'Write a pattern for tables, a colon and the columns' : validatePatterns(found)
+    return found.includes('') ? 'Expected a table pattern, a colon and the columns' : validatePatterns(found)
   }
   return list(doc, { default: [], check })
 }
@@ -153,17 +153,17 @@ export function validateSourceConfig(config: SourceConfig): Readonly<Record<stri
     if (second !== undefined) problems[second] = `Set either ${second} or ${first}`
   }
   if (queryOf(config) !== '') {
-    if (config['topic.prefix'] === '') problems['topic.prefix'] = 'A query needs it as the name of its topic'
+    if (config['topic.prefix'] === '') problems['topic.prefix'] = 'Required as the topic name when a query is set'
     if (config.mode.includes('incrementing') && config['incrementing.column.name'] === '') {
-      problems['incrementing.column.name'] = `mode=${config.mode} needs it`
+      problems['incrementing.column.name'] = `Required with mode=${config.mode}`
     }
   }
   if (config.mode.includes('timestamp')) {
     if (config['timestamp.column.name'].length + config['timestamp.columns.mapping'].length === 0) {
-      problems['timestamp.column.name'] = `mode=${config.mode} needs it`
+      problems['timestamp.column.name'] = `Required with mode=${config.mode}`
     }
     if (/^(jdbc:)?sqlite:/.test(config['connection.url'])) {
-      problems['mode'] = 'SQLite has no type for times: use incrementing'
+      problems['mode'] = 'SQLite has no timestamp type: use incrementing'
     }
   }
   return problems

@@ -62,7 +62,7 @@ export class Position {
     const { id, times } = this.#offsetColumns
     const valueOf = ({ name }: Column): unknown => {
       const at = columns.findIndex((column) => column.name === name)
-      if (at < 0) throw new ConfigError(`there is no column ${name}`)
+      if (at < 0) throw new ConfigError(`column ${name} does not exist`)
       return row[at]
     }
     if (id !== null) this.#lastId = String(valueOf(id) as string | bigint)
@@ -84,7 +84,7 @@ export class Position {
 /** Returns a number that keeps its full precision in the offset's JSON. */
 export function numberOf(text: string): unknown {
   if (!/^-?\d+(?:\.\d+)?$/.test(text)) {
-    throw new ConfigError('incrementing.column.name must name a column that has a number in each row')
+    throw new ConfigError('incrementing.column.name must name a numeric column without NULL values')
   }
   return Number.isSafeInteger(Number(text)) ? Number(text) : jsonNumber(text)
 }

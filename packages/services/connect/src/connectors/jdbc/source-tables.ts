@@ -36,9 +36,9 @@ function namedTable(name: string, tables: readonly ListedTable[], hasPatterns: b
   // Other databases of a server count only if the settings name them.
   const [only, other] = found.filter(({ catalog }) => catalog !== '' || hasPatterns || name.includes('.'))
   if (visible !== undefined || (only !== undefined && other === undefined)) return visible ?? only!
-  if (only === undefined) throw new ConfigError(`there is no table ${name}`)
+  if (only === undefined) throw new ConfigError(`table ${name} does not exist`)
   throw new ConfigError(
-    `${name} may be ${namesOf(only)[0]} or ${namesOf(other!)[0]}. Qualify the name, or set schema.pattern`,
+    `${name} is ambiguous: it matches ${namesOf(only)[0]} or ${namesOf(other!)[0]}. Qualify the name, or set schema.pattern`,
   )
 }
 

@@ -132,9 +132,9 @@ it('chooses among the tables of several schemas', () => {
     )
   expect(chosen({ 'schema.pattern': 'n_r%', 'table.whitelist': 'crop' })).toEqual(['north'])
   expect(chosen({ 'table.whitelist': 'db.south.crop' })).toEqual(['south'])
-  expect(() => chosen({ 'table.whitelist': 'crop' })).toThrow('may be north.crop or south.crop')
+  expect(() => chosen({ 'table.whitelist': 'crop' })).toThrow('is ambiguous: it matches north.crop or south.crop')
   expect(() => chosen({})).toThrow('would share a topic')
-  expect(() => chosen({ 'catalog.pattern': 'other', 'table.whitelist': 'crop' })).toThrow('there is no table crop')
+  expect(() => chosen({ 'catalog.pattern': 'other', 'table.whitelist': 'crop' })).toThrow('table crop does not exist')
 })
 
 /** Resumes at the offset 5 in a table that ends at 3, and inserts one of `ids` after each poll. */

@@ -38,7 +38,9 @@ export const jdbcSource: Connector = sourceConnector({
           isNewConnection = false
           retriesLeft = retryLimit(config)
           const warnings = current.flatMap(({ warning }) => warning ?? []).slice(0, MAX_WARNINGS)
-          context.reportRetry(current.length === 0 ? 'the settings match no table' : warnings.join('\n') || null)
+          context.reportRetry(
+            current.length === 0 ? "no table matches the connector's settings" : warnings.join('\n') || null,
+          )
         } catch (error) {
           if (error instanceof IdReuseError) throw error
           isNewConnection = true

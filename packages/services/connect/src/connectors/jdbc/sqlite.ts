@@ -38,7 +38,7 @@ const RETRIABLE_ERRORS = [5, 6]
 
 export async function openSqlite(file: string): Promise<Database> {
   const sqlite = await import('node:sqlite').catch(() => {
-    throw new ConfigError('SQLite needs Node 22.13 or newer')
+    throw new ConfigError('SQLite requires Node 22.13 or newer')
   })
   return new Sqlite(() => new sqlite.DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS }))
 }

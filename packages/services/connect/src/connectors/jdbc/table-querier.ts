@@ -128,7 +128,7 @@ export class TableQuerier {
       if (config['validate.non.null']) {
         throw new ConfigError(`${reason}. Make them NOT NULL, or set validate.non.null=false`)
       }
-      logger.log('warn', 'rows with NULL are not sent', { reason })
+      logger.log('warn', 'rows with NULL in an incrementing or timestamp column will be skipped', { reason })
     }
     return { id, times }
   }

@@ -82,7 +82,7 @@ export class Tables {
   async #createOrAlter(row: SinkRow): Promise<void> {
     const { mayCreate, mayEvolve, remedies } = this.#rules
     if (this.#columns.get(row.table)!.size === 0) {
-      if (!mayCreate) throw new ConfigError(`there is no table ${row.table}. Create it, or set ${remedies.create}`)
+      if (!mayCreate) throw new ConfigError(`table ${row.table} does not exist. Create it, or set ${remedies.create}`)
       await this.#database.query(createTable(this.#database, row))
       return
     }

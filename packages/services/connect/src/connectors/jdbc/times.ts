@@ -9,7 +9,7 @@ export function timeZone(doc: string): ConfigKey<string> {
       TimeZone.of(zone)
       return null
     } catch {
-      return 'Name a time zone such as Europe/Berlin or +02:00'
+      return 'Specify a time zone such as Europe/Berlin or +02:00'
     }
   }
   return string(doc, { default: 'UTC', check })

@@ -189,7 +189,7 @@ class GroupOffsetTranslator {
   #warn(group: string, side: Side, reason: string): void {
     if (this.#warned.get(`${side} ${group}`) === reason) return
     this.#warned.set(`${side} ${group}`, reason)
-    const message = `offsets of a group are not ${side === 'source' ? 'translated' : 'committed in the target'}`
+    const message = `a group's offsets were not ${side === 'source' ? 'translated' : 'committed in the target'}`
     this.#context.logger.log('warn', message, { group, reason })
   }
 }

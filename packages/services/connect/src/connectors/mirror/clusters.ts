@@ -64,12 +64,12 @@ export async function validateClusters(props: Props, needsSource: boolean): Prom
     try {
       for (const role of ROLES) {
         const { brokers } = await connectionOf(settingsOf(props, side, role))
-        if (side === 'source' && brokers.length === 0) problems[name] = 'Name the brokers of the source'
+        if (side === 'source' && brokers.length === 0) problems[name] = "Specify the source cluster's brokers"
       }
       optionsOf(consumerConfig, settingsOf(props, side, 'consumer'))
       optionsOf(producerConfig, settingsOf(props, side, 'producer'))
     } catch (error) {
-      problems[name] = `The settings for the ${side} are wrong: ${(error as Error).message}`
+      problems[name] = `The settings for the ${side} are invalid: ${(error as Error).message}`
     }
   }
   return problems

@@ -46,7 +46,7 @@ export class RemoteTopics {
       const remote = this.#remoteName(name)
       if ((partitionCounts.get(remote) ?? Infinity) >= partitions.length) continue
       const adding = target.topics.addPartitions(remote, partitions.length, call)
-      if (await this.#tryOrWarn('new partitions are not copied', remote, adding)) {
+      if (await this.#tryOrWarn('failed to mirror new partitions', remote, adding)) {
         partitionCounts.set(remote, partitions.length)
       }
     }
@@ -60,7 +60,7 @@ export class RemoteTopics {
   }
 
   async syncConfigs(): Promise<void> {
-    const message = 'the configs of a topic are not copied'
+    const message = "failed to mirror a topic's configs"
     const sources = await this.#configs('source', this.#topics, message)
     const targets = await this.#configs(
       'target',
@@ -109,7 +109,7 @@ export class RemoteTopics {
     const withoutAuthorizer = (error: KafkaError): void => {
       if (error.code !== 'SECURITY_DISABLED') throw error
     }
-    await this.#tryOrWarn('ACLs are not copied', '*', sync().catch(withoutAuthorizer))
+    await this.#tryOrWarn('failed to mirror ACLs', '*', sync().catch(withoutAuthorizer))
   }
 
   async #prepareSyncs(): Promise<boolean> {
@@ -118,11 +118,11 @@ export class RemoteTopics {
     const side = config['offset-syncs.topic.location'] as Side
     const name = offsetSyncsTopic(config)
     const preparing = this.#clusters.prepare(side, name, config['offset-syncs.topic.replication.factor'])
-    return await this.#tryOrWarn('the offsets of groups cannot be translated', name, preparing)
+    return await this.#tryOrWarn('failed to translate group offsets', name, preparing)
   }
 
   async #create(topics: readonly TopicInfo[]): Promise<{ name: string; partitions: number }[]> {
-    const message = 'a topic is not copied'
+    const message = 'failed to mirror a topic'
     const configs = await this.#configs(
       'source',
       topics.map(({ name }) => name),

@@ -198,7 +198,7 @@ const clientSettings = ROLES.flatMap((role): OtherSettings[] => {
 })
 
 const onlyDefault = (name: string, defaultValue: string): OtherSettings =>
-  refused('The worker runs no Java classes.', [name], [defaultValue])
+  refused('The worker cannot run Java classes.', [name], [defaultValue])
 
 /** The three connectors accept the settings of each other, because one file configures all of them. */
 export const otherMirrorSettings: readonly OtherSettings[] = [

@@ -106,7 +106,7 @@ class MirrorSourceTask {
     const starts = await partial(offsets.list(all, 'start', this.#clusters.call))
     const ends = await partial(offsets.list(all, 'end', this.#clusters.call))
     const [failure] = [...starts.failed.values(), ...ends.failed.values()]
-    reportRetry(failure === undefined ? null : `a partition of the source cannot be read: ${failure.message}`)
+    reportRetry(failure === undefined ? null : `failed to read a source partition: ${failure.message}`)
     const endOf = new Map(ends.succeeded.map((one) => [keyOf(one), one.offset]))
     const { autoOffsetReset = 'earliest' } = this.#clusters.fetchOptions('source')
     const [states, gaps]: [PartitionState[], Chunk[number][]] = [[], []]
@@ -144,7 +144,7 @@ class MirrorSourceTask {
     const { position, rewindReason: reason } = await findResumption(source, stored, current, signal)
     if (reason !== undefined) {
       const details = { topic, partition: log.partition, reason, copiedTo: stored.offset, from: position.offset, end }
-      logger.log('warn', 'a partition of the source is copied from an earlier offset', details)
+      logger.log('warn', 'resuming a source partition from an earlier offset', details)
     }
     return position
   }
@@ -165,7 +165,7 @@ class MirrorSourceTask {
       lastOffset: start - 1,
       count: start - (next ?? 0),
     }
-    logger.log('error', 'the source has deleted records before they were copied', lost)
+    logger.log('error', 'the source deleted records before they were copied', lost)
     const progress = { source, offset: writeSourcePosition({ ...log, offset: start }) }
     if (reports === null) return [progress]
     const key = Buffer.from(cluster)

@@ -119,7 +119,7 @@ export class CollectionWriter {
   }
 
   #refuse(record: SinkRecord, { errmsg }: WriteError): Promise<void> {
-    return this.#reject(record, new Error(`MongoDB refuses the document: ${errmsg}`))
+    return this.#reject(record, new Error(`MongoDB rejected the document: ${errmsg}`))
   }
 }
 

@@ -40,7 +40,9 @@ function revive(driver: Driver, json: unknown): unknown {
   const [first = ''] = fields.keys()
   if (!first.startsWith('$')) return fields
   const value = typedValue(driver, fields)
-  if (value === null && TYPE_NAME.test(first)) throw new RangeError(`${first} has an invalid value, or further fields`)
+  if (value === null && TYPE_NAME.test(first)) {
+    throw new RangeError(`${first} has an invalid value or unexpected fields`)
+  }
   return value ?? fields
 }
 
@@ -93,7 +95,7 @@ function typedValue(driver: Driver, fields: BsonDocument): object | null {
 }
 
 function requireText(value: unknown): string {
-  if (typeof value !== 'string') throw new RangeError('a typed value needs a string')
+  if (typeof value !== 'string') throw new RangeError('a typed value must be a string')
   return value
 }
 
@@ -111,7 +113,7 @@ function parseDouble(text: string): number {
 function parseDate(value: unknown): BsonDate {
   if (typeof value !== 'string') return new BsonDate(parseInteger(value, 64))
   const nanos = parseIsoNanos(value)
-  if (nanos === undefined) throw new RangeError('$date needs ISO 8601 or epoch milliseconds')
+  if (nanos === undefined) throw new RangeError('$date requires ISO 8601 or epoch milliseconds')
   if (nanos % 1_000_000n !== 0n) throw new RangeError('$date cannot hold a fraction of a millisecond')
   return new BsonDate(nanos / 1_000_000n)
 }
@@ -123,7 +125,7 @@ function parseBinary({ Binary }: Driver, base64: unknown, subtype: unknown): obj
     bytes.toString('base64') !== text.padEnd(Math.ceil(text.length / 4) * 4, '=') ||
     !/^[\da-f]{1,2}$/i.test(requireText(subtype))
   ) {
-    throw new RangeError('$binary needs base64 and a hexadecimal subtype')
+    throw new RangeError('$binary requires base64 and a hexadecimal subtype')
   }
   return new Binary(bytes, Number.parseInt(subtype as string, 16))
 }

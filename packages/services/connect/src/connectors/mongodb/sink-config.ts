@@ -55,7 +55,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
   'document.id.strategy.partial.value.projection.list': list('The fields for PartialValueStrategy.', {
     default: [],
     check: (names: readonly string[]) =>
-      /[.*]/.test(names.join()) ? 'Ottla supports only names of fields here, without . and *' : null,
+      /[.*]/.test(names.join()) ? 'Only plain field names are supported, without . or *' : null,
   }),
   'writemodel.strategy': choice('How each record is applied to its document.', 'writemodel.strategy', [
     'DefaultWriteModel',

@@ -60,7 +60,7 @@ function writeByModel(model: string, id: unknown, fields: BsonDocument): Write {
     case 'ReplaceOneBusinessKey':
       if (!isDocument(id) || id.size === 0) {
         throw new DataError(
-          'ReplaceOneBusinessKeyStrategy needs an id with fields. Use PartialValueStrategy, and set document.id.strategy.overwrite.existing',
+          'ReplaceOneBusinessKeyStrategy requires an id with fields. Use PartialValueStrategy, and set document.id.strategy.overwrite.existing',
         )
       }
       return replace(equalityFilter(id), fields)
@@ -95,7 +95,7 @@ function idOf(
 ): unknown {
   const provided = (document: BsonDocument, part: string): unknown => {
     const id = document.get('_id') ?? null
-    if (id === null) throw new DataError(`document.id.strategy needs the field _id in the ${part}`)
+    if (id === null) throw new DataError(`document.id.strategy requires the field _id in the ${part}`)
     return id
   }
   switch (strategyOf(config['document.id.strategy'])) {
@@ -114,7 +114,7 @@ function idOf(
       const isAllowed = config['document.id.strategy.partial.value.projection.type'].toLowerCase() === 'allowlist'
       const fields = [...value].filter(([name]) => names.includes(name) === isAllowed)
       // An empty filter would match any document.
-      if (fields.length === 0) throw new DataError('the value has none of the fields of its id')
+      if (fields.length === 0) throw new DataError('the value contains none of the id fields')
       return new Map(fields)
     }
     default:
@@ -139,7 +139,7 @@ interface UpdateDescription {
 function writeOfEvent(event: BsonDocument): Write | null {
   const { operationType, documentKey, fullDocument, updateDescription }: Event = Object.fromEntries(event)
   if (operationType === undefined) {
-    throw new DataError('the value is not an event of a change stream, because it has no operationType')
+    throw new DataError('the value is not a change stream event, because it has no operationType')
   }
   if (!['insert', 'replace', 'update', 'delete'].includes(operationType)) return null
   if (!isDocument(documentKey) || !documentKey.has('_id')) {
@@ -178,7 +178,7 @@ function documentOf(driver: Driver, value: unknown, schema: Schema | null, part:
     typeof value === 'string' ? parseDocuments(driver, value) : bsonOf(driver, value, schema ?? undefined)
   if (isDocument(document)) return document
   throw new DataError(
-    `the ${part} must have fields, but it is ${kindOf(value)}. The transformation HoistField puts it into a field`,
+    `the ${part} must be a struct or a map, but is ${kindOf(value)}. Wrap it with the HoistField transformation`,
   )
 }
 

@@ -64,5 +64,5 @@ export const mongoSink: Connector = sinkConnector({
 
 function connectorErrorOf(driver: Driver, error: unknown): Error {
   if (!isRetriable(driver, error)) return error as Error
-  return new RetriableError(`MongoDB cannot be used: ${(error as Error).message}`, { cause: error })
+  return new RetriableError(`MongoDB is unavailable: ${(error as Error).message}`, { cause: error })
 }

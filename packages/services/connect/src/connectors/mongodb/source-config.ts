@@ -126,7 +126,9 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
 
 /** The keys of `topic.namespace.map` are names. Patterns are not supported. */
 export function validateMongoSourceConfig(config: MongoSourceConfig): Readonly<Record<string, string>> {
-  if (config.database === '' && config.collection !== '') return { database: 'Name the database of the collection' }
+  if (config.database === '' && config.collection !== '') {
+    return { database: 'A database is required when a collection is set' }
+  }
   if (!Object.keys(parseNamespaceMap(config)).some((name) => name.startsWith('/'))) return {}
   return { 'topic.namespace.map': 'Ottla does not support patterns here. Use the transformation RegexRouter' }
 }

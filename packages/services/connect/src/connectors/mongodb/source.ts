@@ -28,7 +28,7 @@ const HISTORY_LOST = 286
 const SYSTEM_DATABASES: readonly string[] = ['admin', 'config', 'local']
 
 export const NO_REPLICA_SET =
-  'MongoDB has change streams only in a replica set. Start the server with --replSet rs0, and run rs.initiate() once'
+  'MongoDB supports change streams only in a replica set. Start the server with --replSet rs0, and run rs.initiate() once'
 
 export const mongoSource: Connector = sourceConnector({
   class: 'com.mongodb.kafka.connect.MongoSourceConnector',

@@ -80,7 +80,7 @@ export async function connectMqtt(
   let lastError: string | null = null
   client.on('error', (error) => (lastError = messageOf(error)))
   client.on('close', () => {
-    if (!client.disconnecting) reportRetry(`the MQTT broker cannot be used: ${lastError ?? 'it closed the connection'}`)
+    if (!client.disconnecting) reportRetry(`the MQTT broker is unavailable: ${lastError ?? 'it closed the connection'}`)
     lastError = null
   })
   client.on('connect', () => reportRetry(null))

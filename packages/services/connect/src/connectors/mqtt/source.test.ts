@@ -66,5 +66,5 @@ it('acknowledges nothing that Kafka has not stored, even if errors are tolerated
 it('refuses QoS 2', async () => {
   const { ask } = await startConnect()
   const answer = await ask('PUT', '/connectors/in/config', { ...SOURCE, 'mqtt.server.uri': 'tcp://a', 'mqtt.qos': '2' })
-  expect(JSON.stringify(answer)).toContain('Use 1.')
+  expect(JSON.stringify(answer)).toContain('Use QoS 1, which also receives QoS 2 messages.')
 })

@@ -24,10 +24,10 @@ export const mqttSource: Connector = sourceConnector({
     'kafka.topic': string('The topic to write records to.', { default: 'mqtt' }),
   },
   validate: (config, { 'exactly.once.support': support }) => ({
-    ...(support === 'required' && { 'exactly.once.support': 'MQTT sends a message again after a crash' }),
+    ...(support === 'required' && { 'exactly.once.support': 'MQTT redelivers messages after a crash' }),
     ...(config['mqtt.qos'] === 2 && {
       'mqtt.qos':
-        'Use 1. With 2, a message would be acknowledged before Kafka has it. With 1, those of QoS 2 arrive too',
+        'Use QoS 1, which also receives QoS 2 messages. With QoS 2, a message would be acknowledged before Kafka has stored it',
     }),
   }),
   async *read(context) {

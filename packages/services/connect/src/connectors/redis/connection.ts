@@ -114,7 +114,7 @@ export class RedisConnection {
       return responses
     } catch (error) {
       const { message, code } = (this.#connectionError ?? error) as NodeJS.ErrnoException
-      throw new RetriableError(`Redis cannot be used: ${message || code}`, { cause: error })
+      throw new RetriableError(`Redis is unavailable: ${message || code}`, { cause: error })
     }
   }
 

@@ -134,7 +134,7 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
   const separator = keyspace === '' ? '' : settings['redis.separator']
   const { key, value, valueSchema } = record
   if (command === 'XADD') return value === null ? null : ['XADD', keyspace, '*', ...pairsOf(record)]
-  if (key === null) throw new DataError(`the record has no key, and ${command} needs one`)
+  if (key === null) throw new DataError(`the record has no key, and ${command} requires one`)
   const own = key instanceof Uint8Array ? key : textOf(record.keySchema, key)
   const full = Buffer.concat([Buffer.from(keyspace + separator), Buffer.from(own)])
   switch (command) {
@@ -147,7 +147,7 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
       return value === null ? ['SREM', keyspace, own] : ['SADD', keyspace, own]
     case 'ZADD':
       if (value === null) return ['ZREM', keyspace, own]
-      if (typeof value !== 'number') throw new DataError(`ZADD needs a number as the value, and not ${kindOf(value)}`)
+      if (typeof value !== 'number') throw new DataError(`ZADD requires a number as the value, not ${kindOf(value)}`)
       return ['ZADD', keyspace, value, own]
     default:
       return value === null ? ['LREM', keyspace, 0, own] : [command, keyspace, own]

@@ -107,7 +107,7 @@ function bodyOf({ id, fields }: StreamEntry, type: 'string' | 'bytes'): Readonly
       throw new DataError(`the entry ${id} has a field name that is repeated or not UTF-8. See errors.tolerance`)
     }
     if (type === 'string' && !isUtf8(value)) {
-      throw new DataError(`the entry ${id} has a value that is not UTF-8. Set ottla.stream.value.type=bytes`)
+      throw new DataError(`the entry ${id} has a value that is not valid UTF-8. Set ottla.stream.value.type=bytes`)
     }
     body.set(String(name), type === 'string' ? String(value) : value)
   }

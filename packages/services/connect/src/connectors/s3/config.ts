@@ -43,7 +43,7 @@ export const s3Config: ConfigDefOf<S3Config> = {
   's3.region': string('The region of the bucket.', { default: 'us-west-2' }),
   'store.url': string('The address of an S3-compatible server, such as `http://localhost:9000`.', {
     default: null,
-    check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
+    check: (url: string) => (URL.canParse(url) ? null : 'Not a valid URL'),
   }),
   's3.path.style.access.enabled': boolean('Whether to put the bucket name in the URL path instead of the host name.', {
     default: true,

@@ -70,7 +70,7 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
     create: (_schema, config) =>
       lines(unescapeSeparator(config['format.bytearray.separator']), ({ value }) => {
         if (value instanceof Uint8Array) return value
-        throw new DataError('ByteArrayFormat needs values that are bytes. Set value.converter to ByteArrayConverter')
+        throw new DataError('ByteArrayFormat requires values that are bytes. Set value.converter to ByteArrayConverter')
       }),
   },
 }
@@ -81,8 +81,5 @@ export function fileFormatOf(config: S3Config): FileFormat {
   const format = FORMATS[shortClass(name)]
   if (format === FORMATS['ByteArrayFormat']) return { ...format!, extension: config['format.bytearray.extension'] }
   if (format !== undefined) return format
-  throw new SettingError(
-    'format.class',
-    `there is no format ${name}. Known formats: ${Object.keys(FORMATS).join(', ')}`,
-  )
+  throw new SettingError('format.class', `unknown format ${name}. Known formats: ${Object.keys(FORMATS).join(', ')}`)
 }

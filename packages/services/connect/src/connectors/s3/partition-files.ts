@@ -170,7 +170,7 @@ export class PartitionFiles {
       .filter((part) => part !== '')
       .join(config['directory.delim'])
     if (Buffer.byteLength(stem + extension) > MAX_KEY_BYTES) {
-      throw new DataError(`the name of the record's file would be longer than ${MAX_KEY_BYTES} bytes`)
+      throw new DataError(`the record's object key would exceed ${MAX_KEY_BYTES} bytes`)
     }
     return { stem, extension }
   }

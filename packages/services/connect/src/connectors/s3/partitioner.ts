@@ -40,7 +40,7 @@ export function partitionerOf(config: S3Config): Partitioner {
     case 'FieldPartitioner': {
       const fields = config['partition.field.name']
       if (fields.length === 0) {
-        throw new SettingError('partition.field.name', 'FieldPartitioner needs at least one field')
+        throw new SettingError('partition.field.name', 'FieldPartitioner requires at least one field')
       }
       const folderOf = (record: SinkRecord): string =>
         fields.map((field) => `${field}=${fieldText(record, field)}`).join(delimiter)
@@ -52,12 +52,12 @@ export function partitionerOf(config: S3Config): Partitioner {
       return timeBased(config, `${DAILY}/'hour'=HH`, HOUR_MS)
     case 'TimeBasedPartitioner': {
       const { 'path.format': format, 'partition.duration.ms': duration } = config
-      if (format === null) throw new SettingError('path.format', 'TimeBasedPartitioner needs a format')
-      if (duration <= 0) throw new SettingError('partition.duration.ms', 'TimeBasedPartitioner needs a duration')
+      if (format === null) throw new SettingError('path.format', 'TimeBasedPartitioner requires a format')
+      if (duration <= 0) throw new SettingError('partition.duration.ms', 'TimeBasedPartitioner requires a duration')
       return timeBased(config, format, duration)
     }
     default:
-      throw new SettingError('partitioner.class', `there is no partitioner ${name}`)
+      throw new SettingError('partitioner.class', `unknown partitioner ${name}`)
   }
 }
 
@@ -142,5 +142,5 @@ function fieldText(record: SinkRecord, path: string): string {
 }
 
 function missingFieldError(path: string): DataError {
-  return new DataError(`the value has no field ${path}, but the name of the file needs it`)
+  return new DataError(`the value has no field ${path}, which the partitioner requires`)
 }

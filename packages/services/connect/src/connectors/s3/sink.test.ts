@@ -191,8 +191,8 @@ it('names the setting that is wrong', async () => {
     'partitioner.class': 'FieldPartitioner',
   }
   expect(await sink.validate?.(readConfig(sink.config, wrong), {})).toEqual({
-    'format.class': 'there is no format Xml. Known formats: AvroFormat, ParquetFormat, JsonFormat, ByteArrayFormat',
-    'partition.field.name': 'FieldPartitioner needs at least one field',
+    'format.class': 'unknown format Xml. Known formats: AvroFormat, ParquetFormat, JsonFormat, ByteArrayFormat',
+    'partition.field.name': 'FieldPartitioner requires at least one field',
   })
 })
 

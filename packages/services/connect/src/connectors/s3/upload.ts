@@ -28,7 +28,7 @@ export async function upload(store: ObjectStore, file: FileName, bytes: Buffer, 
   if (stored.equals(bytes)) return
   const sibling = file.stem + config['file.delim'] + digestOf([bytes]) + file.extension
   await store.put(sibling, bytes)
-  const message = 'a file with the same first offset has other records, so both are kept'
+  const message = 'a file with the same first offset contains different records, so both are kept'
   logger.log('warn', message, {
     connector: name,
     file: sibling.slice(sibling.lastIndexOf(config['directory.delim']) + 1),
@@ -49,7 +49,9 @@ async function putIfAbsent(store: ObjectStore, key: string, bytes: Buffer, ifAbs
   const after = await read(store, key)
   if (typeof after !== 'string') return after
   if (after === 'missing') throw new RetriableError(`another client is writing ${key}`)
-  throw new ConfigError(`${key} already exists, and the connector may not read it to compare it. Grant s3:GetObject`)
+  throw new ConfigError(
+    `${key} already exists, and the connector is not permitted to read it for comparison. Grant s3:GetObject`,
+  )
 }
 
 /** Without s3:ListBucket, S3 reports a missing object as refused. */

@@ -32,7 +32,7 @@ export const registryConfig: ConfigDefOf<RegistryConfig> = {
     check: (urls: readonly string[]) =>
       urls.length > 0 && urls.every((url) => /^https?:\/\//.test(url) && URL.canParse(url))
         ? null
-        : 'Write addresses such as http://127.0.0.1:8081',
+        : 'Expected URLs such as http://127.0.0.1:8081',
   }),
   'basic.auth.credentials.source': string('The source of the credentials.', {
     default: 'URL',
@@ -81,7 +81,7 @@ export function subjectOf(
   if (chosen === 0) return `${topic}-${part}`
   if (name === undefined) {
     throw new DataError(
-      `${part}.subject.name.strategy needs a schema with a name. The transformation SetSchemaMetadata gives it one`,
+      `${part}.subject.name.strategy requires a named schema. Set a name with the SetSchemaMetadata transformation`,
     )
   }
   const subject = chosen === 1 ? name : `${topic}-${name}`

@@ -139,7 +139,7 @@ it('distinguishes a bad record from an unavailable registry, and fails over', as
   await expect(write()).rejects.toThrow(DataError)
   second.status = 401
   await expect(write()).rejects.toThrow(ConfigError)
-  await expect(one.fromBytes('t', Buffer.from('{"id":1}'))).rejects.toThrow(/does not begin with the id of a schema/)
+  await expect(one.fromBytes('t', Buffer.from('{"id":1}'))).rejects.toThrow(/does not begin with a schema id/)
 })
 
 it('delivers JSON without a schema if a field may have several types', async () => {

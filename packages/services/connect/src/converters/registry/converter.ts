@@ -90,7 +90,7 @@ export class RegistryConverter implements Converter {
     const named = namedSchema(bytes, headers[headerName(this.#part)])
     if (named === null) {
       throw new DataError(
-        `the ${this.#part} does not begin with the id of a schema. Set ${this.#part}.converter to the format in which it was written`,
+        `the ${this.#part} does not begin with a schema id. Set ${this.#part}.converter to the format in which it was written`,
       )
     }
     const known = await this.#withRegistry((client) =>

@@ -80,7 +80,7 @@ function messageOf(fields: readonly Field[], values: Fields, wraps: boolean): Fi
 
 function fieldValue(schema: Schema, value: unknown, wraps: boolean): unknown {
   const { type, name } = schema
-  if ((value ?? null) === null) throw new DataError('Protobuf cannot have null in an array')
+  if ((value ?? null) === null) throw new DataError('Protobuf arrays cannot contain null')
   if (type === 'array') return itemsOf(value).map((item) => fieldValue(schema.items!, item, wraps))
   if (type === 'map') {
     return entriesOf(value).map(([key, item]) => messageOf(entryFields(schema), { key, value: item }, wraps))

@@ -44,7 +44,7 @@ export const outboxConfig: ConfigDefOf<OutboxConfig> = {
       check: (all: readonly string[]) =>
         all.every((one) => /^[^:]+:(header|envelope|partition)(:[^:]+)?$/i.test(one))
           ? null
-          : 'Write COLUMN:PLACE or COLUMN:PLACE:NAME, with the place header, envelope or partition',
+          : 'Expected COLUMN:PLACE or COLUMN:PLACE:NAME, where PLACE is header, envelope or partition',
     },
   ),
   'table.field.additional.missing': choice(

@@ -59,7 +59,7 @@ class EventRouter {
     // An application may delete its events, or truncate the table.
     if (op === 'u' || op === 'd' || op === 't') return null
     const schema = fieldOf(change.schema, 'after')?.schema
-    if (schema === undefined) throw new DataError('the change has no row')
+    if (schema === undefined) throw new DataError('the change event contains no row')
     return { ...record, ...this.#event(record, schema, fieldsOf(after, 'an outbox event'), change.value['ts_ms']) }
   }
 
@@ -68,7 +68,7 @@ class EventRouter {
     if (behavior === 'fatal') {
       throw new DataError('a row of the outbox table was updated. See table.op.invalid.behavior')
     }
-    this.#logger.log(behavior as 'warn' | 'error', 'an update of an outbox table is skipped', { topic })
+    this.#logger.log(behavior as 'warn' | 'error', 'skipped an update to an outbox table', { topic })
   }
 
   #event({ headers }: ConnectRecord, table: Schema, row: Fields, changedAt: unknown): ConnectRecord {
@@ -85,7 +85,9 @@ class EventRouter {
         .filter((one) => one.placement === placement && (isStrict || fieldOf(table, one.column) !== undefined))
         .map((one) => ({ key: one.name, data: column(one.column) }))
     const aggregate = column(config['route.by.field']).value
-    if (typeof aggregate !== 'string') throw new DataError(`the column ${config['route.by.field']} must have a string`)
+    if (typeof aggregate !== 'string') {
+      throw new DataError(`the column ${config['route.by.field']} must contain a string`)
+    }
     const payload = this.#expand(column(config['table.field.event.payload']))
     const isEmpty = payload.value === null || (typeof payload.value === 'string' && payload.value.trim() === '')
     const parts = [{ key: 'payload', data: payload }, ...fieldsPlacedIn('envelope')]
@@ -110,8 +112,8 @@ class EventRouter {
       return { schema: this.#intern(schema!), value }
     } catch (error) {
       // A SyntaxError's message quotes the payload.
-      const reason = error instanceof DataError ? error.message : 'it is not JSON, or too deep'
-      this.#logger.log('warn', 'the payload of an outbox event stays a string', { reason })
+      const reason = error instanceof DataError ? error.message : 'it is not valid JSON, or is nested too deeply'
+      this.#logger.log('warn', "failed to expand an outbox event's payload; keeping it as a string", { reason })
       return payload
     }
   }
@@ -141,7 +143,7 @@ function nameOf({ name }: Schema, aggregate: string): string {
 
 function integerOf({ value }: Data, purpose: string): number | null {
   if (value === null || Number.isInteger(value)) return value as number | null
-  throw new DataError(`the column for ${purpose} must have an integer`)
+  throw new DataError(`the column for ${purpose} must contain an integer`)
 }
 
 function millisOf({ schema, value }: Data): number | null {

@@ -28,7 +28,7 @@ export function expandJson(text: string, config: OutboxConfig): Data {
   const data = /^[[{]/.test(text)
     ? dataOf(JSON.parse(text, keepDigits), config['table.field.event.payload'], config)
     : null
-  if (data === null) throw new DataError('the payload is not a JSON object or an array with items')
+  if (data === null) throw new DataError('the payload is not a JSON object or a non-empty array')
   return data
 }
 
@@ -63,9 +63,11 @@ function arrayOf(json: readonly unknown[], name: string, config: OutboxConfig): 
   }
   // In Debezium, the structs in an array of arrays have no name.
   const items = json.map((one) => dataOf(one, Array.isArray(one) ? '' : name, config))
-  if (items.some((one, at) => one === null && json[at] !== null)) throw new DataError('an array has an empty array')
+  if (items.some((one, at) => one === null && json[at] !== null)) {
+    throw new DataError('an array contains an empty array')
+  }
   const schemas = items.flatMap((one) => one?.schema ?? [])
-  if (schemas.length === 0) throw new DataError('an array has only nulls')
+  if (schemas.length === 0) throw new DataError('an array contains only nulls')
   const values = items.map((one) => one?.value ?? null)
   return typed('array', values, { items: mergeSchemas(schemas) })
 }
@@ -74,7 +76,7 @@ function arrayOf(json: readonly unknown[], name: string, config: OutboxConfig): 
 function mergeSchemas(all: readonly Schema[]): Schema {
   const schemas = all.filter(({ type }) => type !== 'bytes')
   const [first = all[0]!] = schemas
-  if (schemas.some(({ type }) => type !== first.type)) throw new DataError('the items of an array have several types')
+  if (schemas.some(({ type }) => type !== first.type)) throw new DataError('an array contains items of different types')
   if (first.type === 'array') return { ...first, items: mergeSchemas(schemas.map(({ items }) => items!)) }
   if (first.type !== 'struct') return first
   const byName = Map.groupBy(

@@ -45,7 +45,7 @@ function router(config: Config<ReturnType<typeof configOf>>): Transform {
   const { 'key.field.name': field, 'key.enforce.uniqueness': isUnique } = config
   const regex = config['key.field.regex'].trim()
   const replacement = config['key.field.replacement']
-  if (regex !== '' && replacement.trim() === '') throw new ConfigError('key.field.regex needs key.field.replacement')
+  if (regex !== '' && replacement.trim() === '') throw new ConfigError('key.field.regex requires key.field.replacement')
   const topicOf = replacer(config['topic.regex'], config['topic.replacement'])
   const tableOf = regex === '' ? () => null : replacer(regex, replacement)
   const named = (schema: Schema, name: string): Schema => ({
@@ -64,7 +64,7 @@ function router(config: Config<ReturnType<typeof configOf>>): Transform {
   })
   const keyOf = ({ schema, value }: Data, from: string, to: string): Data => {
     if (value === null) return NOTHING
-    if (schema?.type !== 'struct') throw new DataError('the router needs a key that is a struct with a schema')
+    if (schema?.type !== 'struct') throw new DataError('the router requires a key that is a struct with a schema')
     const more = isUnique ? { [field]: tableOf(from) ?? from } : {}
     return { schema: keySchema(schema, to), value: { ...fieldsOf(value, 'the router'), ...more } }
   }

@@ -106,7 +106,7 @@ function explainDecision({ reason, rule }: AccessResponse, user: string): string
       return 'No ACL allows it.'
     case 'no literal rule':
       return 'This is a control topic or group, so access requires a literal ACL with its exact name.'
-    case 'no rule about it':
+    case 'no rules for the resource':
       return 'The resource has no ACLs, and allow.everyone.if.no.acl.found is true.'
     case 'super user':
       return `${user} is a super user (super.users in server.properties).`

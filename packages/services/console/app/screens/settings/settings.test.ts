@@ -13,8 +13,8 @@ it('turns times and sizes with units into plain numbers', () => {
   ])
   expect(['2 GB', '10MiB'].map((text) => parseWithUnit('segment.bytes', text))).toEqual(['2000000000', '10485760'])
   expect(parseWithUnit('broker.rack', '1a')).toBe('1a')
-  expect(() => parseWithUnit('retention.ms', '3 months')).toThrow('retention.ms: "3 months" is not a duration')
-  expect(() => parseWithUnit('retention.bytes', '3 days')).toThrow('is not a size')
+  expect(() => parseWithUnit('retention.ms', '3 months')).toThrow('retention.ms: invalid duration "3 months"')
+  expect(() => parseWithUnit('retention.bytes', '3 days')).toThrow('invalid size')
 })
 
 it('reads one setting from each line', () => {

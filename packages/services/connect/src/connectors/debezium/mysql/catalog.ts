@@ -73,7 +73,7 @@ export class MySqlCatalog {
     parsed.apply({ sql, database: name[0], mode: SqlMode.ansiQuotes })
     const definition = parsed.get(name) ?? null
     if (definition !== null) return { name, definition, sql }
-    throw new ConfigError(`the definition of ${name.join('.')} cannot be read. Leave it out with table.exclude.list`)
+    throw new ConfigError(`the definition of ${name.join('.')} cannot be read. Exclude it with table.exclude.list`)
   }
 
   /** The captured tables. */

@@ -68,7 +68,7 @@ class Capture {
     this.#position = snapshotPlan(config).isRepeated ? null : mySqlPositionOf(stored)
     if (!isRecovery(config)) return
     if (this.#position === null) {
-      throw new ConfigError('snapshot.mode=recovery needs a stored offset. Use initial or no_data')
+      throw new ConfigError('snapshot.mode=recovery requires a stored offset. Use initial or no_data')
     }
     this.#position = { ...this.#position, history: '' }
   }
@@ -111,10 +111,10 @@ class Capture {
     const gap = this.#position === null ? null : await findGap(this.#database, catalog, this.#position)
     if (gap === null) return false
     if (!snapshotPlan(this.#config).recovers) {
-      const message = `${gap.reason}. With snapshot.mode=when_needed, the connector reads the tables again`
+      const message = `${gap.reason}. Set snapshot.mode=when_needed to take a new snapshot`
       throw gap.mayClose === true ? new RetriableError(message) : new ConfigError(message)
     }
-    this.#logger.log('warn', 'the tables are read again', { reason: gap.reason })
+    this.#logger.log('warn', 'taking a new snapshot of the tables', { reason: gap.reason })
     this.#position = null
     return true
   }

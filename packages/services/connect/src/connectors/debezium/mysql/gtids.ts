@@ -54,8 +54,7 @@ export class Gtids {
   }
 }
 
-export const TAGGED_GTIDS_MESSAGE =
-  'the server has transactions whose GTIDs have tags, and the connector cannot read them'
+export const TAGGED_GTIDS_MESSAGE = 'the server has tagged GTIDs, which the connector does not support'
 
 function rangeOf(text: string): Range {
   const [first, last = first] = text.split('-').map(Number) as [number, number?]

@@ -112,7 +112,7 @@ it('decodes each row with its historical columns, even after a restart at any of
 
 it('does not guess if the log has other columns than the history, or if the offset was moved', async () => {
   const events = [begin(10), mapped(11, [Type.long]), row(12, '1'), begin(20), mapped(21), row(22, 'a')]
-  await expect(read(START, events)).rejects.toThrow('has other columns for shop.goods than the schema history')
+  await expect(read(START, events)).rejects.toThrow('has different columns for shop.goods than the schema history')
   await expect(read({ ...START, pos: 20 }, events)).rejects.toThrow(
     'the columns that shop.goods had at log.1:20 are unknown',
   )

@@ -171,11 +171,11 @@ export class MySqlLog {
     const { catalog, tableFilter } = this.#tables
     const names = writtenTables(statement)
     if (names.length === 0) return
-    const reason = 'a client has set another binlog_format than ROW, so the log has no rows for its changes'
+    const reason = 'a client has set a binlog_format other than ROW, so the log has no rows for its changes'
     const name = names.find((one) => catalog.isCaptured(one))
     if (name !== undefined && this.#config['event.processing.failure.handling.mode'] === 'fail') {
       throw new ConfigError(
-        `${reason} of ${name.join('.')}. To leave out these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,
+        `${reason} of ${name.join('.')}. To skip these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,
       )
     }
     // A trigger or a view of another table can still change a captured one.

@@ -22,16 +22,16 @@ export async function inspectServer(database: Pick<MySql, 'query'>): Promise<Ser
   const { version = '', log_bin: log, binlog_format: format, binlog_row_image: image } = settings
   if (log !== 'ON' || format !== 'ROW' || image !== 'FULL') {
     throw new ConfigError(
-      'the server does not log whole rows. It needs the settings log_bin, binlog_format=ROW and binlog_row_image=FULL',
+      'the server does not log full row images. It needs the settings log_bin, binlog_format=ROW and binlog_row_image=FULL',
     )
   }
   if ((settings['binlog_row_value_options'] ?? '') !== '' || settings['binlog_transaction_compression'] === 'ON') {
     throw new ConfigError(
-      `the connector cannot read this log. The server needs binlog_row_value_options='' and binlog_transaction_compression=OFF`,
+      "the connector cannot read this log. The server requires binlog_row_value_options='' and binlog_transaction_compression=OFF",
     )
   }
   if (settings['binlog_alter_two_phase'] === 'ON') {
-    throw new ConfigError('the connector cannot track schema changes. The server needs binlog_alter_two_phase=OFF')
+    throw new ConfigError('the connector cannot track schema changes. The server requires binlog_alter_two_phase=OFF')
   }
   const isMariaDb = version.includes('MariaDB')
   const hasNewNames = !isMariaDb && Number.parseFloat(version) >= 8.2

@@ -63,9 +63,12 @@ async function lock(database: MySql): Promise<void> {
     await database.query('FLUSH TABLES WITH READ LOCK')
   } catch (error) {
     if (!ACCESS_DENIED.includes((error as { errno: number }).errno)) throw error
-    throw new ConfigError('the user may not lock the tables. Grant RELOAD, or set snapshot.locking.mode=none', {
-      cause: error,
-    })
+    throw new ConfigError(
+      'the user is not permitted to lock the tables. Grant RELOAD, or set snapshot.locking.mode=none',
+      {
+        cause: error,
+      },
+    )
   }
 }
 

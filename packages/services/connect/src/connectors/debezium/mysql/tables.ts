@@ -19,7 +19,7 @@ import { type ConnectorName, type MySqlOrigin, mySqlSource } from './source-info
 export type Catalog = Pick<MySqlCatalog, 'server' | 'isCaptured' | 'complete'>
 
 const UNKNOWN_COLUMNS_ADVICE =
-  'To leave out these changes, set inconsistent.schema.handling.mode=warn, or read the tables again with snapshot.mode=always. With binlog_row_metadata=FULL, the server logs the columns with each change'
+  'To skip these changes, set inconsistent.schema.handling.mode=warn, or read the tables again with snapshot.mode=always. With binlog_row_metadata=FULL, the server logs the columns with each change'
 
 export class MySqlTables {
   readonly catalog: Catalog
@@ -86,7 +86,7 @@ export class MySqlTables {
     const problem =
       known === null
         ? `the columns that ${name.join('.')} had at ${position.file}:${position.position} are unknown. The schema history does not have them, and the table was changed later, or it has hidden columns`
-        : `the binary log at ${position.file}:${position.position} has other columns for ${name.join('.')} than the schema history. If the table was changed with sql_log_bin=0, set snapshot.mode=recovery once`
+        : `the binary log at ${position.file}:${position.position} has different columns for ${name.join('.')} than the schema history. If the table was changed with sql_log_bin=0, set snapshot.mode=recovery once`
     const mode = this.#config['inconsistent.schema.handling.mode']
     if (mode === 'fail') throw new ConfigError(`${problem}. ${UNKNOWN_COLUMNS_ADVICE}`)
     if (mode === 'warn') this.tableFilter.warnOnce('skipping change events', { reason: problem })

@@ -109,7 +109,7 @@ function characters(column: MySqlColumn, charset: string): ColumnType {
 
 function unsupportedColumnError({ name }: MySqlColumn, what: string): Error {
   return new ConfigError(
-    `the column ${name} has ${what}, which the connector cannot read. Leave it out with column.exclude.list`,
+    `the column ${name} has ${what}, which the connector cannot read. Exclude it with column.exclude.list`,
   )
 }
 
@@ -180,7 +180,9 @@ function enumType(
   const allowed = labels.map((label) => label.replaceAll(',', '\\,')).join(',')
   const labelAt = (at: number): string => {
     if (at < labels.length) return labels[at]!
-    throw new DataError(`the value is not one of the ${labels.length} that the schema history has`)
+    throw new DataError(
+      `the value is not among the ${labels.length} values that the schema history lists for its column`,
+    )
   }
   return {
     schema: { ...named('string', name), parameters: { allowed } },

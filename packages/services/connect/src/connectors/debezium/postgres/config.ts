@@ -86,7 +86,7 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
     default: '',
     check: (text: string) => {
       const rules = parseIdentityRules(text)
-      if (rules === null) return 'Write TABLE:IDENTITY, with DEFAULT, FULL, NOTHING or INDEX and its name'
+      if (rules === null) return 'Expected TABLE:IDENTITY, with DEFAULT, FULL, NOTHING or INDEX and its name'
       return validatePatterns(rules.map(({ pattern }) => pattern))
     },
   }),

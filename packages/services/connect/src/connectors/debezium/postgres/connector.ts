@@ -106,7 +106,7 @@ class Capture {
     const isLost = gap !== null
     if (isLost) {
       if (!recovers) {
-        throw new ConfigError(`${gap}. With snapshot.mode=when_needed, the connector reads the tables again`)
+        throw new ConfigError(`${gap}. Set snapshot.mode=when_needed to take a new snapshot`)
       }
       this.#position = null
     }
@@ -132,7 +132,7 @@ class Capture {
   async #findGap(connection: PostgresConnection, isSlotReady: boolean): Promise<string | null> {
     const slot = this.#config['slot.name']
     if (this.#position === null) return null
-    if (!isSlotReady) return `the database has no log any more for the slot ${slot}, so changes are missing`
+    if (!isSlotReady) return `the database no longer retains the WAL for the slot ${slot}, so changes are missing`
     if (await endsBefore(connection, this.#position.commit)) {
       return "the database's log ends before the offset, so it was restored or replaced, and new changes would be skipped"
     }

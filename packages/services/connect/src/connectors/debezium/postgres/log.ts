@@ -84,7 +84,7 @@ export class PostgresLog {
 
   #relationById(id: number): CachedRelation {
     const known = this.#relations.get(id)
-    if (known === undefined) throw new Error('the log has a change for an unknown table')
+    if (known === undefined) throw new Error('the replication stream contains a change for an unknown table')
     return known
   }
 

@@ -20,7 +20,7 @@ export async function preparePublication(
     isPublished || published.some((other) => other.ancestors.includes(id) || ancestors.includes(other.id))
   for (const { schema, table, isPartitioned } of listed.filter((one) => !isCovered(one))) {
     const advice = isPartitioned ? '. Set publish.via.partition.root=true, or choose its partitions' : ''
-    tables.tableFilter.warnOnce(`a chosen table is not read, because the publication does not have it${advice}`, {
+    tables.tableFilter.warnOnce(`an included table is not captured, because it is not in the publication${advice}`, {
       table: `${schema}.${table}`,
     })
   }
@@ -49,7 +49,9 @@ async function publish(
   const option = '(publish_via_partition_root = true)'
   if (found === undefined) {
     if (mode === 'disabled') {
-      throw new ConfigError(`there is no publication ${name}. Create it, or set publication.autocreate.mode=all_tables`)
+      throw new ConfigError(
+        `publication ${name} does not exist. Create it, or set publication.autocreate.mode=all_tables`,
+      )
     }
     const members = { all_tables: 'FOR ALL TABLES', filtered: `FOR ${tables}` }[mode] ?? ''
     await connection.query(`CREATE PUBLICATION ${name} ${members} ${viaRoot ? `WITH ${option}` : ''}`)
@@ -60,7 +62,7 @@ async function publish(
   // Others may read a publication that the connector does not manage.
   const change = `ALTER PUBLICATION ${name} SET ${option}`
   if (mode !== 'filtered') {
-    throw new ConfigError(`publish.via.partition.root needs a change of the publication: ${change}`)
+    throw new ConfigError(`publish.via.partition.root requires altering the publication: ${change}`)
   }
   await connection.query(change)
 }

@@ -45,7 +45,7 @@ export class Replication {
   /** Sends a standby status update every `intervalMs`, because the server closes silent connections. */
   async *entries(client: pg.Client, intervalMs: number, signal: AbortSignal): AsyncIterable<readonly LogEntry[]> {
     client.query(this as unknown as pg.Submittable)
-    client.on('end', () => this.#queue.fail(new RetriableError('the database has closed the connection')))
+    client.on('end', () => this.#queue.fail(new RetriableError('the database closed the connection')))
     const timer = setInterval(() => this.#sendStatusUpdate(), intervalMs)
     const flow: FlowControl = {
       pause: () => this.#connection?.stream.pause(),
@@ -101,7 +101,7 @@ export class Replication {
   }
 
   handleReadyForQuery(): void {
-    this.#queue.fail(new RetriableError('the database has ended the replication'))
+    this.#queue.fail(new RetriableError('the database closed the replication stream'))
   }
 
   handleCommandComplete(): void {}

@@ -170,9 +170,9 @@ export class PostgresTables {
     const config = this.#config
     const type = typeOf(column.type, { ...config, moneyScale })
     if (type !== null) return capturedColumn(column, type, config['unavailable.value.placeholder'])
-    const advice = 'With include.unknown.datatypes=true, the connector sends the bytes of its string'
+    const advice = 'With include.unknown.datatypes=true, the connector sends its text representation as bytes'
     if (isKey) throw new ConfigError(`the key column ${name} has the unknown type ${column.typeName}. ${advice}`)
-    this.tableFilter.warnOnce(`a column of an unknown type is left out. ${advice}`, {
+    this.tableFilter.warnOnce(`omitting a column of an unknown type. ${advice}`, {
       column: name,
       type: column.typeName,
     })

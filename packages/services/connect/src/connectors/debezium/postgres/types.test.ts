@@ -68,7 +68,7 @@ it.each([
 
 it('refuses values that their schema cannot hold', () => {
   expect(() => columnOf('int4[]').read('{{1,2},{3,4}}')).toThrow('more than one dimension')
-  expect(() => columnOf('interval').read('P178000000Y')).toThrow('does not fit')
+  expect(() => columnOf('interval').read('P178000000Y')).toThrow('is out of range for')
   for (const type of [PRICE, 'numeric']) expect(() => columnOf(type).read('NaN')).toThrow(NotFiniteError)
 })
 

@@ -123,7 +123,7 @@ const NOT_FINITE: ReadonlyMap<string, string> = new Map([
 ])
 
 function requireFinite(value: string): string {
-  if (NOT_FINITE.has(value)) throw new NotFiniteError(`${value} needs decimal.handling.mode=string or double`)
+  if (NOT_FINITE.has(value)) throw new NotFiniteError(`${value} requires decimal.handling.mode=string or double`)
   return value
 }
 
@@ -226,7 +226,7 @@ function arrayOf(element: ColumnType | null, delimiter: string): ColumnType | nu
     const inside = array.slice(array.indexOf('{') + 1, -1)
     if (inside.startsWith('{')) {
       throw new DataError(
-        'an array has more than one dimension, which the connector cannot read. Leave the column out with column.exclude.list',
+        'an array has more than one dimension, which the connector cannot read. Exclude the column with column.exclude.list',
       )
     }
     return splitElements(inside, delimiter).map((one) => (one === null ? null : element.read(one)))

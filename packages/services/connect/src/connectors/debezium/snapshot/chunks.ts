@@ -50,7 +50,7 @@ export class ChunkReader {
     const { primaryKey, keys } = table.captured.layout
     const own = surrogateKey === '' ? [] : [surrogateKey]
     const identity = [primaryKey, own, keys].find((columns) => columns.length > 0)
-    if (identity === undefined) throw new ConfigError('the table has no key. Name a unique column in surrogate-key')
+    if (identity === undefined) throw new ConfigError('the table has no key. Specify a unique column in surrogate-key')
     this.#database = database
     this.#table = table
     this.#keyColumns = identity

@@ -198,8 +198,8 @@ it('stops a table, and takes a condition and a surrogate key', async () => {
 })
 
 it.each([
-  [{ ...ALL, type: 'blocking' }, 'only the type incremental'],
-  [{ ...ALL, 'additional-conditons': [] }, 'additional-conditons is unknown'],
+  [{ ...ALL, type: 'blocking' }, 'only incremental snapshots are supported'],
+  [{ ...ALL, 'additional-conditons': [] }, 'unknown signal field additional-conditons'],
   [{ ...ALL, 'additional-condition': 'color = 1' }, 'no such column'],
   [{ 'data-collections': ['other'] }, 'matches no table'],
 ])('logs and skips the invalid signal %j', async (data, reason) => {

@@ -91,13 +91,13 @@ export class IncrementalSnapshots {
     }
     for (const signal of before.signals) {
       await this.#executeSignal(signal, database).catch((error: unknown) =>
-        this.#context.logger.log('error', 'a signal is ignored', { id: signal.id, reason: reasonOf(error) }),
+        this.#context.logger.log('error', 'ignored a signal', { id: signal.id, reason: reasonOf(error) }),
       )
       this.#updateState({ signals: this.#state.signals.slice(1) })
     }
     while (this.#pending === null && this.#state.jobs.length > 0 && !this.#state.isPaused) {
       await this.#readChunk(this.#state.jobs[0]!, database).catch((error: unknown) =>
-        this.#endJob('an incremental snapshot has failed', reasonOf(error)),
+        this.#endJob('an incremental snapshot failed', reasonOf(error)),
       )
     }
     return this.#state !== before
@@ -118,16 +118,16 @@ export class IncrementalSnapshots {
         const [first, ...later] = this.#state.jobs
         if (first === undefined) return
         this.#updateState({ jobs: [first, ...later.filter(({ table }) => !isEmpty && !includesTable(table))] })
-        if (isEmpty || includesTable(first.table)) this.#endJob('an incremental snapshot is stopped')
+        if (isEmpty || includesTable(first.table)) this.#endJob('an incremental snapshot was stopped')
         return
       }
       case 'pause-snapshot':
       case 'resume-snapshot':
         return this.#updateState({ isPaused: signal.type === 'pause-snapshot' && this.#state.jobs.length > 0 })
       case 'log':
-        return this.#context.logger.log('info', 'a signal has arrived', { id: signal.id, data: signal.data })
+        return this.#context.logger.log('info', 'received a signal', { id: signal.id, data: signal.data })
       default:
-        throw new ConfigError(`the type ${signal.type} is unknown`)
+        throw new ConfigError(`unknown signal type ${signal.type}`)
     }
   }
 

@@ -23,12 +23,14 @@ const FIELDS = ['type', 'data-collections', 'additional-conditions', 'additional
 
 export function parseSnapshotRequest({ data }: Signal): SnapshotRequest {
   const fields: unknown = JSON.parse(data === null || data.trim() === '' ? '{}' : data)
-  if (!isFields(fields)) throw new ConfigError('the data must be a JSON object')
+  if (!isFields(fields)) throw new ConfigError('the signal data must be a JSON object')
   // A misspelled condition would copy too many rows.
   const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name))
-  if (unknown !== undefined) throw new ConfigError(`${unknown} is unknown. The fields are ${FIELDS.join(', ')}`)
+  if (unknown !== undefined) {
+    throw new ConfigError(`unknown signal field ${unknown}. Valid fields: ${FIELDS.join(', ')}`)
+  }
   if (requireString(fields['type'] ?? 'incremental', 'type').toLowerCase() !== 'incremental') {
-    throw new ConfigError('Ottla supports only the type incremental')
+    throw new ConfigError('only incremental snapshots are supported')
   }
   const tables = requireArray(fields['data-collections'], 'data-collections').map((one) =>
     matcherOf(one, 'data-collections'),
@@ -47,12 +49,12 @@ export function parseSnapshotRequest({ data }: Signal): SnapshotRequest {
 }
 
 function requireString(value: unknown, name: string): string {
-  if (typeof value !== 'string') throw new ConfigError(`${name} needs a string`)
+  if (typeof value !== 'string') throw new ConfigError(`${name} must be a string`)
   return value.trim()
 }
 
 function requireArray(value: unknown, name: string): readonly unknown[] {
-  if (!Array.isArray(value ?? [])) throw new ConfigError(`${name} needs an array`)
+  if (!Array.isArray(value ?? [])) throw new ConfigError(`${name} must be an array`)
   return (value ?? []) as unknown[]
 }
 

@@ -44,7 +44,7 @@ const TYPES: Readonly<Record<string, Type>> = {
 
 export function parquetFile(schema: Schema, codec: string): FileContent {
   if (schema.type !== 'struct' || schema.fields!.length === 0) {
-    throw new DataError('a Parquet file has columns, so each value must be an object with fields')
+    throw new DataError('the record value must be a struct or a map to be written as Parquet')
   }
   const columns = schema.fields!.map(({ name }) => ({ name, data: [] as unknown[] }))
   return {
@@ -104,7 +104,7 @@ function columnValue(schema: Schema, given: unknown, path: string): unknown {
   const value = given ?? (schema.optional === true ? null : (schema.default ?? null))
   if (value === null) {
     if (schema.optional === true) return null
-    throw new DataError(`${path} is null, but its schema needs ${schema.type}`)
+    throw new DataError(`${path} is null, but its schema requires ${schema.type}`)
   }
   const logical = logicalValue(schema, value, path)
   if (logical !== null) return logical
@@ -144,7 +144,7 @@ function columnValue(schema: Schema, given: unknown, path: string): unknown {
     default:
       return toInteger(schema, value, path)
   }
-  throw new DataError(`${path} is ${kindOf(value)}, but its schema needs ${schema.type}`)
+  throw new DataError(`${path} is ${kindOf(value)}, but its schema requires ${schema.type}`)
 }
 
 /** Returns null if the schema has no logical type. */
@@ -155,7 +155,7 @@ function logicalValue(schema: Schema, value: unknown, path: string): bigint | nu
     throw new DataError(`${path} has more than ${MAX_DIGITS} digits`)
   }
   if (schema.name === undefined || !(schema.name in TYPES)) return null
-  if (!(value instanceof Date)) throw new DataError(`${path} must be a time, and not ${kindOf(value)}`)
+  if (!(value instanceof Date)) throw new DataError(`${path} must be a time, not ${kindOf(value)}`)
   if (schema.name === LogicalType.date) return Math.floor(value.getTime() / MS_PER_DAY)
   return schema.name === LogicalType.time ? value.getTime() : BigInt(value.getTime())
 }

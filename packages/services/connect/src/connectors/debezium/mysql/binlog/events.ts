@@ -74,8 +74,8 @@ const FIRST_V2_ROW_EVENT = 30
 
 /** A MySQL session can enable these events regardless of global settings. They carry changes, so cannot be skipped. */
 const UNSUPPORTED_EVENTS: Readonly<Record<number, string>> = {
-  39: 'the log has only a part of a JSON value, because a client has set binlog_row_value_options',
-  40: 'the log has a compressed transaction, because a client has set binlog_transaction_compression',
+  39: 'the binary log contains a partial JSON update, because a client has set binlog_row_value_options',
+  40: 'the binary log contains a compressed transaction, because a client has set binlog_transaction_compression',
   42: TAGGED_GTIDS_MESSAGE,
 }
 

@@ -66,7 +66,7 @@ export async function* binlogEvents(
   }
 }
 
-const END_OF_LOG = new Error('the log has no more events')
+const END_OF_LOG = new Error('unexpected end of the binary log')
 
 class BinlogStream {
   readonly #queue = new EventQueue<BinlogEvent>()
@@ -87,7 +87,7 @@ class BinlogStream {
     const connection = await database.connected()
     const wire = connection as unknown as DriverConnection
     connection.on('error', (error: Error) => this.#queue.fail(new RetriableError(error.message, { cause: error })))
-    connection.on('end', () => this.#queue.fail(new RetriableError('the database has closed the connection')))
+    connection.on('end', () => this.#queue.fail(new RetriableError('the database closed the connection')))
     wire.addCommand(this)
     try {
       yield* this.#queue.batches(wire, signal)

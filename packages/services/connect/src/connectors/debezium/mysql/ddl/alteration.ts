@@ -171,7 +171,7 @@ export class Alteration {
     const ifExists = tokens.take('IF EXISTS')
     const name = takesName ? tokens.name() : tokens.peek()!.text
     const old = this.#oldTable.columns.find((column) => isSameName(column.name, name)) ?? null
-    if (old === null && !ifExists) throw new DataError(`there is no column ${name}`)
+    if (old === null && !ifExists) throw new DataError(`column ${name} does not exist`)
     return old
   }
 
@@ -183,7 +183,7 @@ export class Alteration {
       .filter((column) => !moved.has(column))
     for (const { column, after } of this.#positioned) {
       const before = typeof after === 'string' ? all.findIndex(({ name }) => isSameName(name, after)) : -1
-      if (typeof after === 'string' && before < 0) throw new DataError(`there is no column ${after}`)
+      if (typeof after === 'string' && before < 0) throw new DataError(`column ${after} does not exist`)
       all.splice(after === undefined ? all.length : before + 1, 0, column)
     }
     const names = new Set(all.map(({ name }) => name.toLowerCase()))

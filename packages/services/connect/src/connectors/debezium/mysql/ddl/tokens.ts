@@ -126,7 +126,7 @@ export class Tokens {
   name(): string {
     const token = this.next()
     if (token?.kind === 'word' || token?.kind === 'name' || token?.kind === 'string') return token.text
-    throw new DataError('a name is missing in the statement')
+    throw new DataError('expected an identifier in the statement')
   }
 
   /** Consumes a parenthesized list and returns its items, or null if the next token is not a list. */
