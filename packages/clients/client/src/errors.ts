@@ -2,13 +2,14 @@ import { NetworkError } from '@ottla/base'
 import { UnsupportedRequestError } from '@ottla/net'
 import { ErrorCode, errorInfo, ProtocolError } from '@ottla/protocol'
 
-/**
- * The errors that come from the client itself:
- * - ABORTED: the signal of the caller has aborted.
- * - CLOSED: the client was closed.
- * - INVALID_ARGUMENT: the call can never work with these arguments.
- */
-export type ClientErrorName = 'ABORTED' | 'CLOSED' | 'INVALID_ARGUMENT'
+/** The codes of errors that originate in the client. */
+export type ClientErrorName =
+  /** The caller's `AbortSignal` was aborted. */
+  | 'ABORTED'
+  /** The client, producer or consumer was closed. */
+  | 'CLOSED'
+  /** An argument or option is invalid, so retrying cannot help. */
+  | 'INVALID_ARGUMENT'
 
 export interface KafkaErrorDetails {
   /** The error code in the protocol. It is -1 for errors of the client itself. */
@@ -54,11 +55,13 @@ export class KafkaError extends Error {
 }
 
 /**
- * Throw it if another attempt is useless. From `eachRecord`, it sends the record straight to the dead letter topic.
+ * Throw it if a retry cannot succeed. From `eachRecord`, it sends the record straight to the dead letter topic.
  * From a function that provides credentials or broker addresses, it fails the waiting calls.
  */
 export class NonRetriableError extends Error {
   override name = 'NonRetriableError'
+  /** `NON_RETRIABLE`, unless a subclass overrides it. */
+  readonly code: string = 'NON_RETRIABLE'
 }
 
 /** Also compares the name, because an application can have two copies of this package. */

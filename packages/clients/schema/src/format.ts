@@ -1,16 +1,28 @@
-/** Stable across versions, unlike messages. docs/schema-registry.md describes each code. */
+/** Stable across versions, unlike messages. */
 export type SchemaErrorCode =
+  /** The schema is malformed, or uses an unsupported feature. */
   | 'INVALID_SCHEMA'
+  /** A schema or record exceeds a limit on size, depth or work. */
   | 'TOO_COMPLEX'
+  /** A serde option cannot be applied, such as an unknown Protobuf `message`. */
   | 'INVALID_USAGE'
+  /** The record has no schema id, or a schema of a different type. */
   | 'WRONG_FORMAT'
+  /** The schema is not a version of the subject, and is forbidden or has rules that would have to run. */
   | 'FOREIGN_SCHEMA'
+  /** No registry is configured. Consumers stop instead of dead-lettering the record. */
   | 'NO_REGISTRY'
+  /** The registry is unreachable, or rejected the request with the HTTP `status`. */
   | 'REGISTRY_FAILED'
+  /** A data contract is malformed, or Ottla cannot execute it. */
   | 'INVALID_RULE'
+  /** A rule rejected the record or failed, or the writer's version would bypass a rule. */
   | 'RULE_FAILED'
+  /** The application cannot obtain a data key. Consumers stop instead of dead-lettering the record. */
   | 'NO_KEY'
+  /** Another key management failure, such as a KMS outage. */
   | 'ENCRYPTION_FAILED'
+  /** A rule's `DLQ` action could not write its dead letter. */
   | 'DEAD_LETTER_FAILED'
 
 /** A schema is invalid or unavailable, or its data contract cannot be applied. */

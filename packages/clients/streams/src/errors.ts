@@ -1,26 +1,45 @@
 import { readFailureCause } from '@ottla/base'
 import type { Origin } from './record.ts'
 
-/** Stable across versions, unlike messages. docs/streams.md describes each code. */
+/** Stable across versions, unlike messages. */
 export type StreamsErrorCode =
+  /** The topology or one of its steps is invalid. */
   | 'INVALID_TOPOLOGY'
+  /** An option of the application is missing or invalid. */
   | 'INVALID_CONFIG'
+  /** A call is not allowed here, or a callback returned an invalid value. */
   | 'INVALID_USAGE'
+  /** An input topic does not exist. */
   | 'MISSING_SOURCE_TOPIC'
+  /** Joined or internal topics have the wrong number of partitions. */
   | 'PARTITION_COUNT_MISMATCH'
+  /** A partition has no committed offset, and `offsetResetPolicy` is `none`. */
   | 'NO_OFFSET'
+  /** The group contains members that cannot work with this application. */
   | 'INCOMPATIBLE_GROUP'
+  /** The group leader could not assign tasks, or asked all members to stop. */
   | 'ASSIGNMENT_FAILED'
+  /** A step threw. The error is a `ProcessingError`, and `cause` holds the original. */
   | 'PROCESSING_FAILED'
+  /** A key or value does not match its serde. */
   | 'SERIALIZATION_FAILED'
-  | 'PLAINTEXT_STATE'
+  /** A schema is still being fetched. Retry the call. */
   | 'SCHEMA_NOT_LOADED'
+  /** The buffer of `suppress` reached its limit. */
   | 'BUFFER_FULL'
+  /** An asynchronous batch exceeded `timeoutMs`. */
   | 'TIMED_OUT'
+  /** No store has the given name. */
   | 'UNKNOWN_STORE'
+  /** No instance currently hosts the partition of the store. Retry the query. */
   | 'STORE_NOT_AVAILABLE'
+  /** A store could not be loaded from its topic. */
   | 'RESTORE_FAILED'
+  /** An internal topic could expose decrypted data: see `allowPlaintext`. May be the `cause` of a `ProcessingError`. */
+  | 'PLAINTEXT_STATE'
+  /** Another application wrote to the same state directory. */
   | 'STATE_CONFLICT'
+  /** A stream thread exited unexpectedly. */
   | 'THREAD_FAILED'
 
 /** A topology is wrong, or a record cannot be processed. The message says what to change. */

@@ -24,6 +24,8 @@ export class ConfigError extends Error {
 /** A transient failure. The worker retries the same records. */
 export class RetriableError extends Error {
   override name = 'RetriableError'
+  /** `RETRIABLE`, unless a subclass overrides it. */
+  readonly code: string = 'RETRIABLE'
 
   /** @internal */
   static override [Symbol.hasInstance](value: unknown): boolean {

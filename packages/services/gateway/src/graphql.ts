@@ -26,20 +26,27 @@ export interface SubscribeOptions<K, V> {
   readonly filter?: ((event: TopicEvent<K, V>) => boolean | Promise<boolean>) | undefined
 }
 
+type SubscriptionErrorCode =
+  /** The cursor is invalid. Subscribe again without one. */
+  | 'BAD_CURSOR'
+  /** Records were deleted or are too large. `extensions.cursor` points past them. */
+  | 'GAP'
+  /** A transient failure. Subscribe again later, with the last cursor. */
+  | 'UNAVAILABLE'
+  /** The topic, a permission or a server setting is missing. */
+  | 'REFUSED'
+
 /** Ends a subscription. GraphQL servers show `extensions` to the subscriber. */
 export class SubscriptionError extends Error {
   override name = 'SubscriptionError'
-  /**
-   * - `BAD_CURSOR`: subscribe again without one.
-   * - `GAP`: records were deleted or are too large. `cursor` points past them.
-   * - `UNAVAILABLE`: subscribe again later, with the last cursor.
-   * - `REFUSED`: the topic, a permission or a setting of the server is missing.
-   */
-  readonly extensions: { readonly code: 'BAD_CURSOR' | 'GAP' | 'UNAVAILABLE' | 'REFUSED'; readonly cursor?: string }
+  readonly code: SubscriptionErrorCode
+  /** The part of the error that a GraphQL server sends to the subscriber. */
+  readonly extensions: { readonly code: SubscriptionErrorCode; readonly cursor?: string }
 
   /** @internal */
   constructor(message: string, extensions: SubscriptionError['extensions']) {
     super(message)
+    this.code = extensions.code
     this.extensions = extensions
   }
 }

@@ -40,6 +40,7 @@ const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
   'StreamsError',
   'StorageError',
   'TopicError',
+  'UnsupportedFormatError',
 ])
 
 /** Returns the text to print for an error. It shows commands in backquotes as the user can type them. */
