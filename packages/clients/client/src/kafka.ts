@@ -142,6 +142,9 @@ export class Kafka {
   /**
    * Creates a producer. Its records are idempotent and keep their order in each partition. Throws a KafkaError
    * INVALID_ARGUMENT if an option is wrong, or if the options contradict each other.
+   *
+   * @example
+   * await using producer = kafka.producer({ compression: 'lz4' })
    */
   producer(options: ProducerOptions = {}): Producer {
     checkOptions('the producer', options, PRODUCER_OPTIONS)
@@ -150,7 +153,13 @@ export class Kafka {
     return producer
   }
 
-  /** Creates a consumer for a share group, which works like a queue (KIP-932, Apache Kafka 4.2 and later). */
+  /**
+   * Creates a consumer for a share group, which works like a queue (KIP-932, Apache Kafka 4.2 and later).
+   *
+   * @example
+   * await using worker = kafka.shareConsumer({ groupId: 'mailers', topics: ['emails'] })
+   * await worker.run(({ value }) => sendEmail(value))
+   */
   shareConsumer<const S extends Exclude<Subscription, RegExp> = string>(
     options: ShareConsumerOptions<S>,
   ): ShareConsumer<RecordOf<S>> {
@@ -160,7 +169,12 @@ export class Kafka {
     return consumer
   }
 
-  /** Returns the Admin API. It uses the connections of this client, so you do not close it. */
+  /**
+   * Returns the Admin API. It uses the connections of this client, so you do not close it.
+   *
+   * @example
+   * const topics = await kafka.admin().topics.list()
+   */
   admin(): Admin
   admin(options: object = {}): Admin {
     // KafkaJS takes options here.
@@ -171,6 +185,10 @@ export class Kafka {
   /**
    * Creates a consumer. The types of its records depend on `topics`. Throws a KafkaError INVALID_ARGUMENT if an option
    * is wrong, for example an empty `groupId`.
+   *
+   * @example
+   * await using consumer = kafka.consumer({ groupId: 'billing', topics: ['orders'] })
+   * for await (const { key, value } of consumer) console.log(key, value)
    */
   consumer<const S extends Subscription = string>(options: ConsumerOptions<S> = {}): Consumer<RecordOf<S>> {
     checkOptions('the consumer', options, CONSUMER_OPTIONS)

@@ -105,6 +105,11 @@ export class Groups {
   /**
    * Returns the consumer lag of the group in each partition, in records. With `time`, also in ms. Throws a KafkaError,
    * for example GROUP_AUTHORIZATION_FAILED, or PartialError if single partitions fail.
+   *
+   * @example
+   * for (const { topic, partition, lag } of await kafka.admin().groups.lag('billing')) {
+   *   console.log(`${topic}-${partition} is ${lag} records behind`)
+   * }
    */
   async lag(groupId: string, options: LagOptions = {}): Promise<PartitionLag[]> {
     checkOptions('`groups.lag`', options, { ...CALL_OPTIONS, time: option.boolean, only: option.function })

@@ -101,6 +101,9 @@ export class Topics {
   /**
    * Creates topics. Returns the partition count and replication factor of each one. Throws PartialError, for example
    * with TOPIC_ALREADY_EXISTS, INVALID_REPLICATION_FACTOR or INVALID_CONFIG.
+   *
+   * @example
+   * await kafka.admin().topics.create({ name: 'customers', partitions: 6, configs: { 'cleanup.policy': 'compact' } })
    */
   async create(topics: OneOrMany<string | NewTopic>, options: ChangeOptions = {}): Promise<CreatedTopic[]> {
     checkOptions('`topics.create`', options, CHANGE_OPTIONS)

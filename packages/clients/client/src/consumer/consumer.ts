@@ -216,6 +216,13 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    *
    * While a handler outlives the loss of its partition, an offset among its records is skipped with a warning if the
    * group has already committed a later one.
+   *
+   * @example
+   * const consumer = kafka.consumer({ groupId: 'billing', topics: ['orders'], autoCommit: false })
+   * for await (const record of consumer) {
+   *   await save(record)
+   *   await consumer.commit(record)
+   * }
    */
   async commit(what?: ConsumerRecord<unknown, unknown> | readonly OffsetAndMetadata[]): Promise<void> {
     const group = this.#requireGroup()
@@ -304,6 +311,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   /**
    * Changes the position of a partition. You can call it at any time. Throws a KafkaError INVALID_ARGUMENT if this
    * consumer does not read the partition.
+   *
+   * @example
+   * consumer.seek({ topic: 'orders', partition: 0 }, 42)
    */
   seek(partition: TopicPartition, to: StartOffset): void {
     this.#requirePartition(partition).seek(to)
@@ -349,6 +359,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * the error of your function, or with a KafkaError: for example UNKNOWN_TOPIC_OR_PARTITION,
    * TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED or FENCED_INSTANCE_ID. If a serde fails, the code is
    * INVALID_RECORD, and `cause` has its error.
+   *
+   * @example
+   * await consumer.run({ eachRecord: (record) => save(record) })
    */
   async run(handler: RunOptions<R> | ((record: R) => unknown)): Promise<void> {
     const options = typeof handler === 'function' ? { eachRecord: handler } : handler

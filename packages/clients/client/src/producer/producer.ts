@@ -78,6 +78,13 @@ export class Producer {
    * Runs `work` in a transaction. Commits when `work` resolves. If it rejects, aborts and throws the same error. It
    * also has the errors of `beginTransaction` and `Transaction.commit`. If the coordinator stays unreachable after
    * the commit was sent, the transaction may still have been committed.
+   *
+   * @example
+   * const producer = kafka.producer({ transactionalId: 'transfers-1' })
+   * await producer.transact(async (transaction) => {
+   *   await transaction.send('debits', { key: 'alice', value: '100' })
+   *   await transaction.send('credits', { key: 'bob', value: '100' })
+   * })
    */
   async transact<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
     const transaction = await this.beginTransaction()
@@ -102,6 +109,9 @@ export class Producer {
    * - REQUEST_TIMED_OUT: the time has run out, and `cause` has the last error. The record may be stored.
    * - NETWORK_EXCEPTION: no broker can be reached.
    * - CLOSED, ABORTED, INVALID_ARGUMENT: see `ClientErrorName`.
+   *
+   * @example
+   * const { partition, offset } = await producer.send('orders', { key: 'order-1', value: 'created' })
    */
   async send<K = Encoded, V = Encoded, KeyInput = K, ValueInput = V>(
     topic: string | Topic<K, V> | TypedTopic<K, V, KeyInput, ValueInput>,
@@ -114,6 +124,12 @@ export class Producer {
   /**
    * Sends many records. Resolves to the partition and offset of each one. Rejects if a record has failed, but only when
    * all are settled. The other records may be stored then. The errors are those of `send`.
+   *
+   * @example
+   * await producer.sendBatch('orders', [
+   *   { key: 'order-1', value: 'paid' },
+   *   { key: 'order-2', value: 'created' },
+   * ])
    */
   async sendBatch<K = Encoded, V = Encoded, KeyInput = K, ValueInput = V>(
     topic: string | Topic<K, V> | TypedTopic<K, V, KeyInput, ValueInput>,

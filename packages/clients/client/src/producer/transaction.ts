@@ -61,6 +61,10 @@ export class Transaction {
    * Commits the offsets of a consumer together with the records, so each record that the consumer has read is processed
    * exactly once. Each offset is that of the next record to read. Rejects with a KafkaError, for example
    * ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID after a rebalance (KIP-447).
+   *
+   * @example
+   * const { topic, partition, offset } = record
+   * await transaction.sendOffsets(consumer.groupMetadata, [{ topic, partition, offset: offset + 1 }])
    */
   async sendOffsets(group: CommittingGroup, offsets: readonly OffsetToCommit[]): Promise<void> {
     this.#assertOpen()

@@ -95,6 +95,10 @@ export class KafkaStreams {
   /**
    * Processes records until `close`. Rejects with a ProcessingError if a step fails, and with a StreamsError or a
    * KafkaError if the cluster cannot run this topology. If only a broker fails, the work continues as soon as possible.
+   *
+   * @example
+   * await using app = new KafkaStreams(builder.build(), { kafka, applicationId: 'revenue' })
+   * await app.run()
    */
   run(): Promise<void> {
     this.#running ??= this.#run()
@@ -156,6 +160,9 @@ export class KafkaStreams {
    * Finds the latest value of a key, even if another process has it. Resolves to null if there is none. Several
    * processes need `applicationServer`. This is an interactive query (KIP-67). Rejects with StreamsError if the store
    * is unknown or has windows, or if no process has the partition now.
+   *
+   * @example
+   * const total = await app.query<string, number>('revenue', 'customer-1')
    */
   async query<K, V>(store: string, key: K): Promise<V | null> {
     this.#refuseWindows(store)

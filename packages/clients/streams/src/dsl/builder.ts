@@ -41,6 +41,10 @@ export class StreamsBuilder {
    * pattern, it reads all topics whose whole names match, including those that are created later. Throws StreamsError
    * if the list is empty. Several streams may read the same topics with the same options. For any other overlap,
    * `build` throws.
+   *
+   * @example
+   * const orders = builder.stream<string, Order>('orders')
+   * orders.filter((_id, order) => order.total > 1000).to('large-orders')
    */
   stream<K = string, V = unknown>(
     topics: Source<K, V> | readonly Source<K, V>[] | RegExp,

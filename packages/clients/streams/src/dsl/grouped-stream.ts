@@ -37,6 +37,11 @@ export class KGroupedStream<K, V> {
   /**
    * Combines the values of each key into a result of another type. `initializer` returns the result before the first
    * value.
+   *
+   * @example
+   * const revenue = orders
+   *   .groupBy((_id, order) => order.customerId)
+   *   .aggregate(() => 0, (_customerId, order, sum) => sum + order.total)
    */
   aggregate<A>(
     initializer: () => A,
@@ -61,7 +66,12 @@ export class KGroupedStream<K, V> {
     return new CogroupedKStream(this.#graph, [{ group, next: aggregator as Aggregation<K, unknown, A>['next'] }])
   }
 
-  /** Divides the records of each key by time: into windows of a fixed size, or into sessions. */
+  /**
+   * Divides the records of each key by time: into windows of a fixed size, or into sessions.
+   *
+   * @example
+   * orders.groupByKey().windowedBy(new TimeWindows({ sizeMs: 60_000, graceMs: 10_000 })).count()
+   */
   windowedBy(windows: TimeWindows | SlidingWindows): TimeWindowedKStream<K, V>
   windowedBy(windows: SessionWindows): SessionWindowedKStream<K, V>
   windowedBy(

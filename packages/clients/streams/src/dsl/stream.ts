@@ -224,20 +224,38 @@ export class KStream<K, V> {
     return new KTable(this.#graph, ...parts)
   }
 
-  /** Adds the table's current value of the same key to each record. Omits records whose key is not in the table. */
+  /**
+   * Adds the table's current value of the same key to each record. Omits records whose key is not in the table.
+   *
+   * @example
+   * orders
+   *   .selectKey((_id, order) => order.customerId)
+   *   .join(customers, (order, customer) => ({ ...order, name: customer.name }))
+   */
   join<T, V2>(
     table: KTable<K, T>,
     joiner: (value: V, tableValue: T, key: K) => Awaitable<V2>,
     options?: TableJoinOptions<V2>,
   ): KStream<K, V2>
-  /** Adds a value of a global table to each record. `selector` returns its key in the table. */
+  /**
+   * Adds a value of a global table to each record. `selector` returns its key in the table.
+   *
+   * @example
+   * orders.join(products, (_id, order) => order.productId, (order, product) => ({ ...order, product }))
+   */
   join<G, T, V2>(
     table: GlobalKTable<G, T>,
     selector: (key: K, value: V) => G,
     joiner: (value: V, tableValue: T, key: K) => Awaitable<V2>,
     options?: ValueOptions<V2>,
   ): KStream<K, V2>
-  /** Joins each record with those of another stream that have the same key and a similar time. */
+  /**
+   * Joins each record with those of another stream that have the same key and a similar time.
+   *
+   * @example
+   * const windows = new JoinWindows({ beforeMs: 0, afterMs: 60_000, graceMs: 10_000 })
+   * orders.join(payments, (order, payment) => ({ order, payment }), windows)
+   */
   join<O, V2>(
     other: KStream<K, O>,
     joiner: (value: V, otherValue: O, key: K) => Awaitable<V2>,

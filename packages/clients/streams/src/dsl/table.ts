@@ -176,13 +176,23 @@ export class KTable<K, V> {
     return new KGroupedTable(graph, node, serdes, options.name, (...parts) => new KTable(graph, ...parts))
   }
 
-  /** Joins the values of two tables with the same keys. The new table has the keys that are in both. */
+  /**
+   * Joins the values of two tables with the same keys. The new table has the keys that are in both.
+   *
+   * @example
+   * customers.join(addresses, (customer, address) => ({ ...customer, address }))
+   */
   join<O, R>(
     other: KTable<K, O>,
     joiner: (value: V, otherValue: O, key: K) => Awaitable<R>,
     options?: StoreOptions<R>,
   ): KTable<K, R>
-  /** Joins each value with that of another key in the other table. `foreignKeyOf` returns this key. */
+  /**
+   * Joins each value with that of another key in the other table. `foreignKeyOf` returns this key.
+   *
+   * @example
+   * invoices.join(customers, (_id, invoice) => invoice.customerId, (invoice, customer) => ({ invoice, customer }))
+   */
   join<F, O, R>(
     other: KTable<F, O>,
     foreignKeyOf: (key: K, value: V) => Awaitable<F | null | undefined>,
@@ -193,7 +203,12 @@ export class KTable<K, V> {
     return this.#joinAny(other, rest, { left: true, right: true })
   }
 
-  /** Like `join`, but keeps all keys of this table. If the other table does not have a key, its value is null. */
+  /**
+   * Like `join`, but keeps all keys of this table. If the other table does not have a key, its value is null.
+   *
+   * @example
+   * customers.leftJoin(addresses, (customer, address) => ({ ...customer, city: address?.city ?? null }))
+   */
   leftJoin<O, R>(
     other: KTable<K, O>,
     joiner: (value: V, otherValue: O | null, key: K) => Awaitable<R>,
