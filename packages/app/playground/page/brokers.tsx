@@ -38,7 +38,7 @@ export function Broker({ id, state, isActiveController, replicas }: BrokerView):
 
 export function History({ brokers, committed, events }: Snapshot): VNode {
   const highest = Math.max(4, ...committed)
-  const bars = committed.map((count, at) => `M${at} ${highest}v${-count}h0.8v${count}z`).join('')
+  const bars = committed.map((count, index) => `M${index} ${highest}v${-count}h0.8v${count}z`).join('')
   return (
     <div class="pair">
       <section class="card">

@@ -41,8 +41,8 @@ function Program({ name, title }: { readonly name: ProgramName; readonly title: 
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
       <section class="output" aria-label={`Output of the ${name}`} tabIndex={0}>
         <div>
-          {lines.map(({ text, isError }, at) => (
-            <div key={at} class={isError ? 'error' : ''}>
+          {lines.map(({ text, isError }, index) => (
+            <div key={index} class={isError ? 'error' : ''}>
               {text}
             </div>
           ))}

@@ -18,7 +18,7 @@ function configOf(id: number): BrokerConfig {
     'process.roles': 'broker,controller',
     listeners: `PLAINTEXT://broker-${id}:9092,CONTROLLER://broker-${id}:9093`,
     'controller.listener.names': 'CONTROLLER',
-    'controller.quorum.voters': NODE_IDS.map((one) => `${one}@broker-${one}:9093`).join(','),
+    'controller.quorum.voters': NODE_IDS.map((nodeId) => `${nodeId}@broker-${nodeId}:9093`).join(','),
     'log.dirs': DATA_DIR,
     'ottla.allow.remote.plaintext': true,
     'default.replication.factor': 3,

@@ -50,7 +50,7 @@ export class Observer {
     }
     this.#committed.push(0)
     this.#committed.shift()
-    return { brokers: brokers.map((one) => this.#viewOf(one)), events: this.#events, committed: this.#committed }
+    return { brokers: brokers.map((broker) => this.#viewOf(broker)), events: this.#events, committed: this.#committed }
   }
 
   #applyMetadata(image: MetadataImage): void {
@@ -64,7 +64,9 @@ export class Observer {
         Array.from(image.topics.topic(name)!.partitions, ([index, one]) => ({ ...one, topic: name, index })),
       )
     const before = this.#partitions
-    this.#partitions = new Map(all.slice(0, SHOWN_PARTITIONS).map((one) => [`${one.topic}-${one.index}`, one]))
+    this.#partitions = new Map(
+      all.slice(0, SHOWN_PARTITIONS).map((partition) => [`${partition.topic}-${partition.index}`, partition]),
+    )
     const joined = new Map<number, string[]>()
     for (const [name, { leader, isr }] of this.#partitions) {
       const old = before.get(name)

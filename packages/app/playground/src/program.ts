@@ -109,5 +109,5 @@ function textOf(value: unknown): string {
   if (typeof value !== 'object' || value === null || value instanceof Error || Buffer.isBuffer(value)) {
     return String(value)
   }
-  return JSON.stringify(value, (_, one: unknown) => (typeof one === 'bigint' ? String(one) : one))
+  return JSON.stringify(value, (_, item: unknown) => (typeof item === 'bigint' ? String(item) : item))
 }

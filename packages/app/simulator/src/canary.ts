@@ -40,7 +40,7 @@ export class Canary {
   static async start(world: World, brokers: readonly number[]): Promise<Canary> {
     const canary = new Canary(world, brokers)
     const { kafka } = canary.#reader
-    const assignments = brokers.map((_, at) => [...brokers.slice(at), ...brokers.slice(0, at)])
+    const assignments = brokers.map((_, index) => [...brokers.slice(index), ...brokers.slice(0, index)])
     const configs = { 'min.insync.replicas': String(world.minIsr) }
     await canary.#createWithRetry(() => kafka.admin().topics.create({ name: CANARY_TOPIC, assignments, configs }))
     kafka

@@ -21,7 +21,9 @@ export class Cluster {
       'controller.quorum.auto.join.enable': 'true',
       ...options.config,
     }
-    this.nodes = SHAPES[shape].map((roles, at) => new NodeProcess(world, { ...options, id: at + 1, roles, config }))
+    this.nodes = SHAPES[shape].map(
+      (roles, index) => new NodeProcess(world, { ...options, id: index + 1, roles, config }),
+    )
   }
 
   get brokers(): readonly NodeProcess[] {

@@ -371,11 +371,11 @@ function responseOf(op: Op): string {
 }
 
 /** A text like `orders-0`, for messages. */
-export function nameOf(at: PartitionRef): string {
-  return `${at.topic}-${at.partition}`
+export function nameOf(partition: PartitionRef): string {
+  return `${partition.topic}-${partition.partition}`
 }
 
 /** A key for maps. It is unique for the partition, also if another topic gets the same name. */
-export function keyOf(at: PartitionRef): string {
-  return `${at.topicId}/${at.partition}`
+export function keyOf(partition: PartitionRef): string {
+  return `${partition.topicId}/${partition.partition}`
 }

@@ -42,8 +42,8 @@ export function acceptsFormerOwners({ broker }: KafkaNode): void {
     const response = await commit(request, context)
     const topics = response.topics.map((topic) => ({
       ...topic,
-      partitions: topic.partitions.map((one) =>
-        one.errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? { ...one, errorCode: ErrorCode.NONE } : one,
+      partitions: topic.partitions.map((partition) =>
+        partition.errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? { ...partition, errorCode: ErrorCode.NONE } : partition,
       ),
     }))
     return { ...response, topics }

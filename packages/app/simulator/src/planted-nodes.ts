@@ -129,7 +129,7 @@ export function trustsOtherLeaders({ broker }: KafkaNode): void {
     while (partition.highWatermark <= end) await sleep(broker.clock, 50)
     const topics = response.topics.map((topic) => ({
       ...topic,
-      partitions: topic.partitions.map((one) => ({ ...one, errorCode: ErrorCode.NONE })),
+      partitions: topic.partitions.map((partition) => ({ ...partition, errorCode: ErrorCode.NONE })),
     }))
     return { ...response, topics }
   }

@@ -23,5 +23,5 @@ export function hostOf(nodeId: number): string {
 
 /** The machines with these roles. */
 export function hostsOf(shape: Shape, role: 'broker' | 'controller'): string[] {
-  return SHAPES[shape].flatMap((roles, at) => (roles.includes(role) ? [hostOf(at + 1)] : []))
+  return SHAPES[shape].flatMap((roles, index) => (roles.includes(role) ? [hostOf(index + 1)] : []))
 }

@@ -53,7 +53,9 @@ export class ClusterClock implements TestClock {
 
   async #advance(totalMs: number): Promise<void> {
     const { alarms } = this.#cluster.time
-    const evenStops = Array.from({ length: EQUAL_STEPS }, (_, at) => Math.ceil((totalMs * (at + 1)) / EQUAL_STEPS))
+    const evenStops = Array.from({ length: EQUAL_STEPS }, (_, index) =>
+      Math.ceil((totalMs * (index + 1)) / EQUAL_STEPS),
+    )
     const stops = [...EARLY_STOPS_MS, ...(totalMs > EARLY_STOPS_MS[0]! ? evenStops : []), totalMs]
     await this.#waitForIdleClients()
     let [doneMs, firedAlarms] = [0, 0]

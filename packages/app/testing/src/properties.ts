@@ -35,8 +35,8 @@ export class ClusterProperties {
     const isSingleBroker = this.#brokers === 1
     const listeners = (this.#config['listeners'] ?? 'PLAINTEXT://127.0.0.1:0')
       .split(',')
-      .map((one, at) => (at === 0 && port !== 0 ? one.replace(/\d+\s*$/, String(port)) : one))
-      .filter((one) => !one.trim().startsWith('CONTROLLER:'))
+      .map((listener, index) => (index === 0 && port !== 0 ? listener.replace(/\d+\s*$/, String(port)) : listener))
+      .filter((listener) => !listener.trim().startsWith('CONTROLLER:'))
     if (this.hasPeers) listeners.push(`${PEERS}://${hostOf(id)}:${PEERS_PORT}`)
     if (isSingleBroker) {
       listeners.push(`CONTROLLER://127.0.0.1:${port === CONTROLLER.port ? port + 1 : CONTROLLER.port}`)
@@ -69,12 +69,12 @@ export class ClusterProperties {
     }
     if (this.hasPeers) {
       const protocols = (given['listener.security.protocol.map'] ?? PROTOCOLS).split(',')
-      const others = protocols.filter((one) => !one.trim().startsWith('CONTROLLER:'))
+      const others = protocols.filter((protocol) => !protocol.trim().startsWith('CONTROLLER:'))
       config['listener.security.protocol.map'] = [...others, `${PEERS}:PLAINTEXT`, 'CONTROLLER:PLAINTEXT'].join(',')
       // The node host names look remote, but exist only in this process.
       config['ottla.allow.remote.plaintext'] = 'true'
       const advertised = given['advertised.listeners']
-      const peers = given['listeners']!.split(',').filter((one) => one.startsWith(`${PEERS}:`))
+      const peers = given['listeners']!.split(',').filter((listener) => listener.startsWith(`${PEERS}:`))
       if (advertised !== undefined) config['advertised.listeners'] = [advertised, ...peers].join(',')
     }
     return devProperties({ logDir: '/kafka', kafkaPort, replicationFactor, config })

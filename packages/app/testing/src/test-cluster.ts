@@ -53,11 +53,11 @@ export class TestCluster {
       brokers: () => this.running,
     })
     const bucket = new SimBucket('memory')
-    this.brokers = Array.from({ length: brokers }, (_, at) => {
-      const id = at + 1
+    this.brokers = Array.from({ length: brokers }, (_, index) => {
+      const id = index + 1
       return new TestBroker({
         id,
-        port: port === 0 ? 0 : port + at,
+        port: port === 0 ? 0 : port + index,
         properties,
         loggerOf,
         clusterId: this.#id,

@@ -71,7 +71,9 @@ async function readNew(
     const names = (await topics.list({ internal: true, signal })).map(({ name }) => name)
     if (!names.includes(topic)) return `The topic does not exist. The cluster has: ${names.join(', ') || 'no topics'}`
     const ends = await offsets.list(topic, 'end', { isolation: 'committed', signal })
-    const starts = new Map((await offsets.list(topic, 'start', { signal })).map((one) => [one.partition, one.offset]))
+    const starts = new Map(
+      (await offsets.list(topic, 'start', { signal })).map((start) => [start.partition, start.offset]),
+    )
     const ranges = ends.map(({ partition, offset: to }) => {
       return { topic, partition, from: Math.max(positions.get(partition) ?? 0, starts.get(partition) ?? 0), to }
     })

@@ -78,7 +78,9 @@ export class HealthCheck {
     } catch (error) {
       return { status: 'down', reason: (error as Error).message, brokers: [], consumers: this.#consumers() }
     }
-    const brokers = await Promise.all(Array.from(engine.metadata.brokers.values(), (one) => this.#probe(one, deadline)))
+    const brokers = await Promise.all(
+      Array.from(engine.metadata.brokers.values(), (broker) => this.#probe(broker, deadline)),
+    )
     // The broker may have moved or left the cluster, which the next check should know.
     if (brokers.some(({ isReachable }) => !isReachable)) engine.refresh([]).catch(() => {})
     const consumers = this.#consumers()

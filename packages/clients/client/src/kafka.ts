@@ -136,7 +136,7 @@ export class Kafka {
           }
     // A client derived from another one shares its network, and so inherits `isPlaintext` instead of receiving `tls`.
     this.engine = new Engine({ isPlaintext: tls === false, ...engineOptions, ...authenticate, ...schemas }, clientWorld)
-    this.#healthCheck = new HealthCheck(this.engine, () => Array.from(this.#consumers, (one) => one.health()))
+    this.#healthCheck = new HealthCheck(this.engine, () => Array.from(this.#consumers, (consumer) => consumer.health()))
   }
 
   /**

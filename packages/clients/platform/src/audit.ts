@@ -74,14 +74,14 @@ export async function readAudit(
     offsets.list(auditTopic, sinceMs),
     offsets.list(auditTopic, 'end'),
   ])
-  const ranges = sinceOffsets.map(({ partition, offset }, at) => ({
+  const ranges = sinceOffsets.map(({ partition, offset }, index) => ({
     topic: auditTopic,
     partition,
     from: offset,
-    to: ends[at]!.offset,
+    to: ends[index]!.offset,
   }))
   const warnings = new Set<string>()
-  if (starts.some(({ offset }, at) => offset > 0 && offset === ranges[at]!.from)) {
+  if (starts.some(({ offset }, index) => offset > 0 && offset === ranges[index]!.from)) {
     warnings.add(`Retention in topic ${auditTopic} may have deleted the oldest events of this period.`)
   }
   const handleEvent = (event: StoredAuditEvent | null): void => {
@@ -152,7 +152,11 @@ function parseEvent(value: Buffer | null): StoredAuditEvent | null {
     const numbers =
       use === null
         ? []
-        : [use.bytes, use.firstTime, ...use.partitions.flatMap((one) => [one.partition, one.from, one.to])]
+        : [
+            use.bytes,
+            use.firstTime,
+            ...use.partitions.flatMap((partition) => [partition.partition, partition.from, partition.to]),
+          ]
     const strings = [
       event.event,
       event.principal,
@@ -160,7 +164,7 @@ function parseEvent(value: Buffer | null): StoredAuditEvent | null {
       ...(use === null ? [] : [use.clientId, event.resource!.name]),
     ]
     const isValid =
-      [event.time, ...numbers].every(Number.isSafeInteger) && strings.every((one) => typeof one === 'string')
+      [event.time, ...numbers].every(Number.isSafeInteger) && strings.every((text) => typeof text === 'string')
     return isValid && event.details != null ? event : null
   } catch {
     return null

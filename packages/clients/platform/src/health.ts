@@ -53,11 +53,11 @@ export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica)
 /** `isController` reports whether an observer has the controller role. */
 function voterProblems(quorum: Quorum, isController: (nodeId: number) => boolean): HealthProblem[] {
   const found = new Map<number, readonly [problem: string, details: string]>()
-  for (const voter of quorum.voters.filter((one) => !isCaughtUp(quorum, one))) {
+  for (const voter of quorum.voters.filter((voter) => !isCaughtUp(quorum, voter))) {
     const missing = voter.endOffset < 0 ? 'has not fetched from the leader' : 'is down, or lags behind the leader'
     found.set(voter.nodeId, ['missing voter', `${missing}. Start it, or remove it if it is gone`])
   }
-  for (const { nodeId } of quorum.observers.filter((one) => isCaughtUp(quorum, one))) {
+  for (const { nodeId } of quorum.observers.filter((observer) => isCaughtUp(quorum, observer))) {
     const isVoter = quorum.voters.some((voter) => voter.nodeId === nodeId)
     if (isVoter ? !found.has(nodeId) : !isController(nodeId)) continue
     const why = isVoter ? 'has a new disk and does not vote' : 'does not vote'
@@ -178,7 +178,7 @@ export async function quorumProblems(
   const combined = await controllersAmong(admin, observing)
   const cutOff = probes.filter((probe) => probe.quorum instanceof KafkaError && responding.includes(probe.id))
   return [
-    ...voterProblems(quorum, (id) => brokers.every((one) => one.id !== id) || combined.includes(id)),
+    ...voterProblems(quorum, (id) => brokers.every((broker) => broker.id !== id) || combined.includes(id)),
     ...cutOff.map(({ id }) => brokerProblem(id, 'cut off', 'cannot reach the active controller')),
   ]
 }

@@ -43,7 +43,7 @@ export async function rightsOfTopics(kafka: Kafka, names: readonly string[]): Pr
     body,
     anyBroker,
   )
-  const byName = new Map(topics.map((one) => [one.name, one]))
+  const byName = new Map(topics.map((topic) => [topic.name, topic]))
   return names.map((name) => {
     const found = byName.get(name)
     const has = (operation: number): boolean =>

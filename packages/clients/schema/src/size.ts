@@ -17,13 +17,13 @@ export function checkSize(
     throw new SchemaError('TOO_COMPLEX', `the schema is too large: with its references, it has more than ${limit}`)
   }
   if (references.length > MAX_REFERENCES) refuse(`${MAX_REFERENCES} files`)
-  if (texts.reduce((sum, one) => sum + one.length, 0) > MAX_LENGTH) refuse(`${MAX_LENGTH} characters`)
-  if (texts.reduce((sum, one) => sum + countNodes(one), 0) > maxNodes) refuse(`${maxNodes} parts`)
+  if (texts.reduce((sum, text) => sum + text.length, 0) > MAX_LENGTH) refuse(`${MAX_LENGTH} characters`)
+  if (texts.reduce((sum, text) => sum + countNodes(text), 0) > maxNodes) refuse(`${maxNodes} parts`)
 }
 
 const MAX_JSON_VALUES = 100_000
 
 /** For Avro and JSON Schema. Throws SchemaError. */
 export function checkJsonSchemaSize(text: string, references: readonly NamedSchema[]): void {
-  checkSize(text, references, MAX_JSON_VALUES, (one) => countJsonValues(one, MAX_JSON_VALUES))
+  checkSize(text, references, MAX_JSON_VALUES, (source) => countJsonValues(source, MAX_JSON_VALUES))
 }

@@ -39,7 +39,7 @@ function bundleReferences(main: JsonDocument, pointer: string): unknown {
     return `${pointer}/definitions/${names.get(found.schema)!}`
   }
   const copy = (json: unknown, document: JsonDocument): unknown => {
-    if (Array.isArray(json)) return json.map((one) => copy(one, document))
+    if (Array.isArray(json)) return json.map((item) => copy(item, document))
     if (!isObject(json)) return json
     const kept = Object.entries(json).filter(([key]) => !DROPPED_KEYWORDS.includes(key))
     const valueOf = (key: string, value: unknown): unknown => {

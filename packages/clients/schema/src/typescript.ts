@@ -71,7 +71,7 @@ function avroTypes(root: Avro, name: string): string {
   }
   const definition = (type: NamedType): string => {
     const own = shortName(type.name)
-    if (type.kind === 'enum') return `export type ${own} = ${type.symbols.map((one) => `'${one}'`).join(' | ')}\n`
+    if (type.kind === 'enum') return `export type ${own} = ${type.symbols.map((symbol) => `'${symbol}'`).join(' | ')}\n`
     const fields = type.kind === 'record' ? type.fields : []
     return interfaceText(
       own,
@@ -98,11 +98,13 @@ function jsonTypes(schema: JsonSchema, name: string): string {
     return found
   }
   const inner = (view: View): string => {
-    if (view.kind === 'enum') return view.values.map((one) => sortedJson(one)).join(' | ')
+    if (view.kind === 'enum') return view.values.map((value) => sortedJson(value)).join(' | ')
     if (view.kind === 'anyOf' || view.kind === 'oneOf') return view.parts.map((part) => text(part())).join(' | ')
     if (view.kind === 'allOf') {
-      const parts = view.parts.map((part) => text(part())).filter((one) => one !== 'unknown')
-      return parts.length === 0 ? 'unknown' : parts.map((one) => (one.includes(' | ') ? `(${one})` : one)).join(' & ')
+      const parts = view.parts.map((part) => text(part())).filter((typeText) => typeText !== 'unknown')
+      return parts.length === 0
+        ? 'unknown'
+        : parts.map((part) => (part.includes(' | ') ? `(${part})` : part)).join(' & ')
     }
     if (!isTyped(view)) return JSON_TYPES[view.kind] ?? 'unknown'
     if (view.kind === 'object') return `{ ${membersOf(view, text).join('; ')} }`
@@ -148,7 +150,7 @@ function protoTypes({ parsed }: ProtobufSchema): string {
     if (written.has(name)) return name
     written.set(name, '')
     const message = parsed.message(full)
-    const symbols = parsed.enumeration(full)?.value.map((one) => `'${one.name}'`)
+    const symbols = parsed.enumeration(full)?.value.map((symbol) => `'${symbol.name}'`)
     const text = message === null ? `export type ${name} = ${symbols!.join(' | ')}\n` : messageText(name, message)
     written.set(name, text)
     return name

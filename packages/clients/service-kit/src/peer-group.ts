@@ -85,12 +85,12 @@ export class PeerGroup implements RebalanceHandler {
   async assign(joined: JoinResult): ReturnType<RebalanceHandler['assign']> {
     if (this.#peers === null) return await this.#handler.assign(joined)
     const { members: all, generationId } = joined
-    const isPeer = await this.#peers.verify(all.map((one) => statement('member', one.memberId, one.metadata)))
-    const nonPeer = all.find((_, at) => !isPeer[at])
+    const isPeer = await this.#peers.verify(all.map((member) => statement('member', member.memberId, member.metadata)))
+    const nonPeer = all.find((_, index) => !isPeer[index])
     if (nonPeer !== undefined) {
       this.#warn('a group member is not an authenticated peer and will not be assigned work', nonPeer.memberId)
     }
-    const assignments = await this.#handler.assign({ ...joined, members: all.filter((_, at) => isPeer[at]) })
+    const assignments = await this.#handler.assign({ ...joined, members: all.filter((_, index) => isPeer[index]) })
     await this.#peers.attest(
       assignments.map(({ memberId, assignment }) => statement(`assignment ${generationId}`, memberId, assignment)),
     )

@@ -4,9 +4,9 @@ export class SqlError extends Error {
   /** The character offset in the query text. */
   readonly at: number | null
 
-  constructor(message: string, at: number | null = null) {
+  constructor(message: string, position: number | null = null) {
     super(message)
-    this.at = at
+    this.at = position
   }
 }
 

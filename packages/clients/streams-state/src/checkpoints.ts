@@ -9,8 +9,8 @@ export interface TableCheckpoint {
 /** The checkpoint's topic id while a bulk load is incomplete. */
 export const LOADING_TOPIC_ID = ''
 
-export function isSameCheckpoint(one: Checkpoint | null, other: Checkpoint | null): boolean {
-  return one?.offset === other?.offset && one?.savedAt === other?.savedAt
+export function isSameCheckpoint(left: Checkpoint | null, right: Checkpoint | null): boolean {
+  return left?.offset === right?.offset && left?.savedAt === right?.savedAt
 }
 
 /** True if another process has written newer state, or is bulk loading the table while this one has only a delta. */

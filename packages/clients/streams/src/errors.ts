@@ -65,7 +65,7 @@ export class SchemaNotCachedError extends StreamsError {
 }
 
 /** Returns the first of an error and its causes for which `predicate` is true. */
-export function causeOf(error: unknown, predicate: (one: Error) => boolean): Error | undefined {
+export function causeOf(error: unknown, predicate: (cause: Error) => boolean): Error | undefined {
   for (let one = error, depth = 0; one instanceof Error && depth < 10; one = one.cause, depth++) {
     if (predicate(one)) return one
   }
@@ -74,13 +74,13 @@ export function causeOf(error: unknown, predicate: (one: Error) => boolean): Err
 
 /** True if the schema registry failed. The record is not at fault and must not be skipped. */
 export function isRegistryFailure(error: unknown): boolean {
-  const isOfRegistry = (one: Error): boolean => one.name === 'SchemaError' && readFailureCause(one) !== 'record'
-  return causeOf(error, (one) => one instanceof SchemaNotCachedError || isOfRegistry(one)) !== undefined
+  const isOfRegistry = (cause: Error): boolean => cause.name === 'SchemaError' && readFailureCause(cause) !== 'record'
+  return causeOf(error, (cause) => cause instanceof SchemaNotCachedError || isOfRegistry(cause)) !== undefined
 }
 
 /** True if no exception handler may skip the record, because the next one would fail in the same way. */
 export function isFatal(error: unknown): boolean {
-  const isPlaintext = (one: Error): boolean => one instanceof StreamsError && one.code === 'PLAINTEXT_STATE'
+  const isPlaintext = (cause: Error): boolean => cause instanceof StreamsError && cause.code === 'PLAINTEXT_STATE'
   return isRegistryFailure(error) || causeOf(error, isPlaintext) !== undefined
 }
 

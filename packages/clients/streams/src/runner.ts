@@ -151,7 +151,7 @@ export class TopologyRunner {
       const upstream = lineage.ofTopic(topic)
       watermarks.raise(
         topic,
-        upstream.size === 0 ? time : combineWatermarks(upstream, (one) => watermarks.ofTopic(one)),
+        upstream.size === 0 ? time : combineWatermarks(upstream, (upstreamTopic) => watermarks.ofTopic(upstreamTopic)),
       )
       await this.#task.advanceWatermarks(() => this.#processQueued(1).then(pause))
       await this.#processQueued(1)

@@ -31,13 +31,13 @@ export function long(): Serde<number> {
 
 export { readLong }
 
-export function writeLong(bytes: Buffer, at: number, value: number): void {
+export function writeLong(bytes: Buffer, position: number, value: number): void {
   // Several times faster than converting to a bigint.
   if (Number.isSafeInteger(value)) {
-    bytes.writeInt32BE(Math.floor(value / 2 ** 32), at)
-    bytes.writeUInt32BE(value >>> 0, at + 4)
+    bytes.writeInt32BE(Math.floor(value / 2 ** 32), position)
+    bytes.writeUInt32BE(value >>> 0, position + 4)
   } else {
-    bytes.writeBigInt64BE(BigInt(value), at)
+    bytes.writeBigInt64BE(BigInt(value), position)
   }
 }
 

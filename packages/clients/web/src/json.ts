@@ -29,7 +29,7 @@ export function stringify(whole: unknown): string {
   })
   return text
     .split(`"${marker}`)
-    .map((part, at) => (at === 0 ? part : part.replace('"', '')))
+    .map((part, index) => (index === 0 ? part : part.replace('"', '')))
     .join('')
 }
 

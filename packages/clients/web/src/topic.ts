@@ -116,10 +116,10 @@ export class WebTopic<K, V> {
     for (let attempt = 1; ; attempt++) {
       try {
         const response = await this.#connection.json<{ results: (Sent | ErrorBody)[] }>(`${this.#path}/records`, call)
-        const results = response.results.map((one) =>
-          'offset' in one ? one : new GatewayError(one.error_code, one.message),
+        const results = response.results.map((result) =>
+          'offset' in result ? result : new GatewayError(result.error_code, result.message),
         )
-        const failed = results.find((one) => one instanceof GatewayError)
+        const failed = results.find((result) => result instanceof GatewayError)
         if (failed === undefined) return results as Sent[]
         throw Object.assign(new GatewayError(failed.code, failed.message), { results })
       } catch (error) {
@@ -211,7 +211,13 @@ export class WebTopic<K, V> {
       const choice =
         typeof action === 'string'
           ? { action }
-          : { except: records.map((one) => ({ partition: one.partition, offset: one.offset, action: action(one) })) }
+          : {
+              except: records.map((record) => ({
+                partition: record.partition,
+                offset: record.offset,
+                action: action(record),
+              })),
+            }
       if (receipt !== null) await this.#connection.json(`${path}/acknowledge`, { body: { receipt, ...choice } })
     }
     return { records, acknowledge }

@@ -180,7 +180,7 @@ export class BrokerControl {
     const expired = hadContact ? [broker] : this.#brokersWithoutContact()
     return [
       ...this.#partitions.changesWithBrokers({ remove: expired.map(({ id }) => id) }),
-      ...expired.map((one) => this.#registrationChange(one, { fenced: 1 })),
+      ...expired.map((broker) => this.#registrationChange(broker, { fenced: 1 })),
     ]
   }
 

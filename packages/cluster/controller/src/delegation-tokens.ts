@@ -74,7 +74,7 @@ export class DelegationTokenControl {
       const message = `the list of renewers exceeds ${MAX_RENEWERS_LENGTH} characters`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
     }
-    const requesterTokens = [...this.#state.delegationTokens.values()].filter((one) => one.requester === requester)
+    const requesterTokens = [...this.#state.delegationTokens.values()].filter((token) => token.requester === requester)
     if (requesterTokens.length >= MAX_TOKENS_PER_REQUESTER) {
       const message = `${requester} has reached the limit of ${MAX_TOKENS_PER_REQUESTER} tokens: expire some of them first`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)

@@ -72,8 +72,8 @@ export function packAddress(host: string): Buffer {
   const before = groupsOf(head)
   const after = groupsOf(tail)
   const bytes = Buffer.alloc(16)
-  before.forEach((group, at) => bytes.writeUInt16BE(group, at * 2))
-  after.forEach((group, at) => bytes.writeUInt16BE(group, 16 - (after.length - at) * 2))
+  before.forEach((group, index) => bytes.writeUInt16BE(group, index * 2))
+  after.forEach((group, index) => bytes.writeUInt16BE(group, 16 - (after.length - index) * 2))
   return bytes
 }
 
@@ -81,7 +81,7 @@ export function packAddress(host: string): Buffer {
 export function unpackAddress(bytes: Buffer): string | null {
   if (bytes.length === 4) return [...bytes].join('.')
   if (bytes.length !== 16) return null
-  return Array.from({ length: 8 }, (_, at) => bytes.readUInt16BE(at * 2).toString(16)).join(':')
+  return Array.from({ length: 8 }, (_, index) => bytes.readUInt16BE(index * 2).toString(16)).join(':')
 }
 
 /**

@@ -113,7 +113,9 @@ export class FeatureControl {
 
 /** Throws ControllerError. Like Kafka, rejects unsafe downgrades, which would delete metadata. */
 function checkMetadataDowngrade(level: number, current: number, upgradeType: number): void {
-  const losesMetadata = metadataVersions.some((one) => one.level > level && one.level <= current && one.metadataChanged)
+  const losesMetadata = metadataVersions.some(
+    (version) => version.level > level && version.level <= current && version.metadataChanged,
+  )
   if (!losesMetadata) return
   const reason =
     upgradeType === SAFE_DOWNGRADE

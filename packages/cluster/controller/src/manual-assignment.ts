@@ -10,14 +10,14 @@ export function checkReplicas(state: ControllerState, replicas: readonly number[
   }
   if (replicas.length === 0) refuse('The manual partition assignment includes an empty replica list.')
   const sorted = [...replicas].sort((a, b) => a - b)
-  sorted.forEach((id, at) => {
+  sorted.forEach((id, index) => {
     const broker = state.brokers.get(id)
     if (broker === undefined) {
       refuse(`The manual partition assignment includes broker ${id}, but no such broker is registered.`)
     } else if (isCordoned(broker)) {
       refuse(`The manual partition assignment includes broker ${id}, but all its log directories are cordoned.`)
     }
-    if (id === sorted[at - 1]) {
+    if (id === sorted[index - 1]) {
       refuse(`The manual partition assignment includes the broker ${id} more than once.`)
     }
   })

@@ -242,7 +242,7 @@ function setAssignment(request: PartitionChangeRequest, target: Targets, change:
 }
 
 function arraysEqual<T>(a: readonly T[], b: readonly T[]): boolean {
-  return a.length === b.length && a.every((value, at) => value === b[at])
+  return a.length === b.length && a.every((value, index) => value === b[index])
 }
 
 function without(brokers: readonly number[], removed: readonly number[]): number[] {

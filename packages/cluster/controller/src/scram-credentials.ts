@@ -82,7 +82,9 @@ export function deletedUsers(
   const last = deletions.filter(
     ({ name, mechanism }) =>
       changed.has(name) &&
-      [...HASHES.keys()].every((one) => one === mechanism || !state.scramUsers.has(scramKey(name, one))),
+      [...HASHES.keys()].every(
+        (candidate) => candidate === mechanism || !state.scramUsers.has(scramKey(name, candidate)),
+      ),
   )
   return new Set(last.map(({ name }) => `User:${name}`))
 }

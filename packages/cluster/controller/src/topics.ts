@@ -108,10 +108,10 @@ export class TopicControl {
     const placements =
       request.assignments === null
         ? this.#place(additional, replicationFactor, ErrorCode.INVALID_REPLICATION_FACTOR)
-        : request.assignments.map(({ brokerIds }, at) =>
-            this.#validateAssignment(brokerIds, replicationFactor, count + at),
+        : request.assignments.map(({ brokerIds }, index) =>
+            this.#validateAssignment(brokerIds, replicationFactor, count + index),
           )
-    return placements.map((placement, at) => this.#partitionRecord(topic.id, count + at, placement))
+    return placements.map((placement, index) => this.#partitionRecord(topic.id, count + index, placement))
   }
 
   /** Rejects deleting or expanding the topic. Apache Kafka allows both, and then loses track of remote segments. */

@@ -111,5 +111,5 @@ export function allowedOperations(
     bit: 1 << OPERATION_CODES[operation],
     names: access.authorize(operation, kind, names),
   }))
-  return (name) => allowed.reduce((field, one) => (one.names.has(name) ? field | one.bit : field), 0)
+  return (name) => allowed.reduce((field, grant) => (grant.names.has(name) ? field | grant.bit : field), 0)
 }

@@ -127,8 +127,8 @@ export class MetadataLoader {
   }
 
   #loadBatch(batch: MetadataBatch): void {
-    batch.records.forEach((entry, at) => {
-      this.#loadRecord(entry, batch.baseOffset + at)
+    batch.records.forEach((entry, index) => {
+      this.#loadRecord(entry, batch.baseOffset + index)
     })
     this.#unpublishedBatches++
     this.#unpublishedBytes += batch.sizeInBytes

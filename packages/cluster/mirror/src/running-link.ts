@@ -49,7 +49,7 @@ export class RunningLink {
   }
 
   reports(): PartitionReport[] {
-    return [...this.#partitions.values()].filter(({ isLeader }) => isLeader).map((one) => one.report())
+    return [...this.#partitions.values()].filter(({ isLeader }) => isLeader).map((partition) => partition.report())
   }
 
   /**

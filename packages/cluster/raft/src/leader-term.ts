@@ -79,7 +79,7 @@ export class LeaderTerm implements ReplicatedLog<MetadataRecord> {
         marker: null,
         isTransactional: false,
         timestamp: appendTimestamp,
-        records: records.map((record, at) => ({ offset: baseOffset + at, record })),
+        records: records.map((record, index) => ({ offset: baseOffset + index, record })),
       }
     }
   }

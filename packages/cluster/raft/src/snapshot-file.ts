@@ -99,8 +99,8 @@ export function decodeSnapshot(file: Buffer, source: string): DecodedSnapshot {
 }
 
 /** Adds the metadata records of a batch to `into`. Throws DamagedMetadataError. */
-export function readMetadataBatch(buffer: Buffer, at: number, source: string, into: MetadataRecord[]): void {
-  const { error, records } = readRecords(buffer, at)
+export function readMetadataBatch(buffer: Buffer, position: number, source: string, into: MetadataRecord[]): void {
+  const { error, records } = readRecords(buffer, position)
   if (error !== null) throw new DamagedMetadataError(`${source}: ${error}`)
   for (const { offset, value } of records) {
     if (value === null) throw new DamagedMetadataError(`${source}: the record at offset ${offset} has no value`)

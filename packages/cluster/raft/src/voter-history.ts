@@ -49,6 +49,6 @@ export class VoterHistory {
   }
 
   truncateTo(offset: number): void {
-    this.#entries = this.#entries.filter((entry, at) => at === 0 || entry.offset < offset)
+    this.#entries = this.#entries.filter((entry, index) => index === 0 || entry.offset < offset)
   }
 }

@@ -144,7 +144,9 @@ export class Tiering {
     const { broker, topic } = context
     const { retention, upload, deletion, reconciliation } = this.#jobs
     this.update()
-    for (const partition of this.#partitions.filter((one) => topic.isLoaded(one) && one.log!.state !== 'corrupt')) {
+    for (const partition of this.#partitions.filter(
+      (partition) => topic.isLoaded(partition) && partition.log!.state !== 'corrupt',
+    )) {
       const key = `${partition.topic}-${partition.index}`
       if (partition.log!.isTiered) retention.add(key, () => this.#applyRetention(partition))
       const remote = remoteLogOf(partition)

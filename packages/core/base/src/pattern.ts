@@ -70,7 +70,7 @@ export class Pattern {
   find(text: string, from: number): { readonly index: number; readonly groups: (string | undefined)[] } | null {
     const matcher = this.#compiled.matcher(text)
     if (from > text.length || !matcher.find(from)) return null
-    const groups = Array.from({ length: matcher.groupCount() + 1 }, (_, at) => matcher.group(at) ?? undefined)
+    const groups = Array.from({ length: matcher.groupCount() + 1 }, (_, index) => matcher.group(index) ?? undefined)
     return { index: matcher.start(), groups }
   }
 

@@ -46,6 +46,6 @@ export function formatKeyWindow({ start, end }: KeyWindow): string {
 }
 
 /** Reads a big-endian 64-bit integer. Values beyond 2^53 are rounded. */
-export function readLong(bytes: Buffer, at: number): number {
-  return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
+export function readLong(bytes: Buffer, position: number): number {
+  return bytes.readInt32BE(position) * 2 ** 32 + bytes.readUInt32BE(position + 4)
 }

@@ -329,9 +329,9 @@ export class Channel {
     else void this.#connect()
   }
 
-  #wakeAt(at: number): void {
+  #wakeAt(dueMs: number): void {
     if (this.#timer !== null) return
-    this.#timer = this.#options.clock.schedule(at - this.#options.clock.monotonic(), () => {
+    this.#timer = this.#options.clock.schedule(dueMs - this.#options.clock.monotonic(), () => {
       this.#timer = null
       this.#pump()
     })

@@ -455,11 +455,11 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
 
   // --- Deadlines: one timer for the earliest, re-evaluated when it fires ---
 
-  #arm(at: number): void {
-    if (at >= this.#timerAt || this.#closeReason !== null) return
+  #arm(dueMs: number): void {
+    if (dueMs >= this.#timerAt || this.#closeReason !== null) return
     this.#timer?.cancel()
-    this.#timerAt = at
-    this.#timer = this.#host.clock.schedule(at - this.#host.clock.monotonic(), this.#onTimer)
+    this.#timerAt = dueMs
+    this.#timer = this.#host.clock.schedule(dueMs - this.#host.clock.monotonic(), this.#onTimer)
   }
 
   #startFrameTimeout(): void {
@@ -488,8 +488,8 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #nextDeadline(): { at: number; detail: string } {
     const limits = this.#host.limits
     let next = { at: Infinity, detail: '' }
-    const consider = (at: number, detail: string): void => {
-      if (at < next.at) next = { at, detail }
+    const consider = (dueMs: number, detail: string): void => {
+      if (dueMs < next.at) next = { at: dueMs, detail }
     }
     if (this.#requests.length === 0) consider(this.#activeAt + limits.idleTimeoutMs, IDLE_DETAIL)
     if (this.#requestsSeen === 0 && !this.#reader.midFrame) {

@@ -52,7 +52,7 @@ export async function sourceTopics(
   for (const error of failed.values()) {
     if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
   }
-  const entries = new Map(succeeded.map((one) => [one.name, one.entries]))
+  const entries = new Map(succeeded.map((resource) => [resource.name, resource.entries]))
   return listed
     .filter(({ name }) => entries.has(name))
     .map(({ name, id, partitions }) => ({
@@ -99,7 +99,7 @@ export async function listOffsets(
   position: 'start' | 'end',
 ): Promise<Map<string, number>> {
   const found = partitions.length === 0 ? [] : await kafka.admin().offsets.list(partitions, position)
-  return new Map(found.map((one) => [partitionName(one), one.offset]))
+  return new Map(found.map((result) => [partitionName(result), result.offset]))
 }
 
 /**
@@ -109,7 +109,7 @@ export async function listOffsets(
 export async function fetchFrom(
   kafka: Kafka,
   clock: Clock,
-  at: TopicPartition,
+  partition: TopicPartition,
   range: {
     readonly offset: number
     readonly end: number
@@ -120,31 +120,31 @@ export async function fetchFrom(
   const { offset, maxBytes = FETCH_BYTES } = range
   let highWatermark = range.end
   for (let tries = 0; tries < MAX_EMPTY_FETCHES; tries++) {
-    const { bytes, end } = await fetchBatches(kafka.engine, at, offset, maxBytes).catch((cause: unknown) => {
+    const { bytes, end } = await fetchBatches(kafka.engine, partition, offset, maxBytes).catch((cause: unknown) => {
       if (!hasCode(cause, 'CORRUPT_MESSAGE')) throw cause
       throw new BackupError(
-        `partition ${partitionName(at)} has damaged or missing records at offset ${offset}. The leader's log identifies the file or object. Use --exclude to skip the topic`,
+        `partition ${partitionName(partition)} has damaged or missing records at offset ${offset}. The leader's log identifies the file or object. Use --exclude to skip the topic`,
         { cause },
       )
     })
-    const batches = verifyBatches(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
+    const batches = verifyBatches(partition, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
     if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return batches
     highWatermark = end
     // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.
     await sleep(clock, EMPTY_FETCH_BACKOFF_MS)
   }
-  const message = `partition ${partitionName(at)} ends at ${range.end}, but returns no records from offset ${offset} on`
+  const message = `partition ${partitionName(partition)} ends at ${range.end}, but returns no records from offset ${offset} on`
   throw highWatermark < range.end ? new LogTruncatedError(message) : new BackupError(message)
 }
 
-function verifyBatches(at: TopicPartition, bytes: Buffer): Buffer[] {
+function verifyBatches(partition: TopicPartition, bytes: Buffer): Buffer[] {
   try {
     const batches = [...batchesOf(wholeBatches(bytes))]
     if (batches.every((batch) => isCrcValid(batch, 0, batch.length))) return batches
     throw new Error('the source returned a batch with an invalid checksum')
   } catch (error) {
     throw new BackupError(
-      `partition ${partitionName(at)}: ${(error as Error).message}. Use --exclude to skip the topic`,
+      `partition ${partitionName(partition)}: ${(error as Error).message}. Use --exclude to skip the topic`,
     )
   }
 }

@@ -45,7 +45,7 @@ export class OpenTransactions {
   readonly #byProducerId: Map<string, OpenTransaction>
 
   constructor(open: readonly OpenTransaction[]) {
-    this.#byProducerId = new Map(open.map((one) => [one.producerId, one]))
+    this.#byProducerId = new Map(open.map((transaction) => [transaction.producerId, transaction]))
   }
 
   /** Returns the marker, if the batch is one. */

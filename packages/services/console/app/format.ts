@@ -129,8 +129,8 @@ export function day(time: number): string {
   return `${date.getUTCDate()} ${MONTHS[date.getUTCMonth()]!}${year}`
 }
 
-export function plural(amount: number, one: string, many: string = `${one}s`): string {
-  return `${count(amount)} ${amount === 1 ? one : many}`
+export function plural(amount: number, singular: string, many: string = `${singular}s`): string {
+  return `${count(amount)} ${amount === 1 ? singular : many}`
 }
 
 /** Rounds to three significant digits: `1.71`, `86.1`, `248`. */

@@ -27,6 +27,6 @@ function truncate(value: unknown, items: number, chars: number): unknown {
   if (!Array.isArray(value)) {
     return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, truncate(one, items, chars)]))
   }
-  const kept = value.slice(0, items).map((one) => truncate(one, items, chars))
+  const kept = value.slice(0, items).map((item) => truncate(item, items, chars))
   return value.length <= items ? kept : [...kept, `… (${value.length - items} more entries)`]
 }

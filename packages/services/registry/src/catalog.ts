@@ -31,7 +31,9 @@ export class Catalog {
 
   /** In ascending order. */
   versions(subject: string, requested: DeletedFilter = {}): Version[] {
-    return [...(this.state.subjects.get(subject)?.values() ?? [])].filter((one) => matchesFilter(one, requested))
+    return [...(this.state.subjects.get(subject)?.values() ?? [])].filter((subject) =>
+      matchesFilter(subject, requested),
+    )
   }
 
   subjects(prefix: string, requested: DeletedFilter): string[] {
@@ -55,7 +57,7 @@ export class Catalog {
     }
     const versions = this.versions(subject, requested)
     if (versions.length === 0 && this.versions(subject, { deleted: true }).length === 0) throw noSubject(subject)
-    const found = isLatest ? versions.at(-1) : versions.find((one) => one.version === number)
+    const found = isLatest ? versions.at(-1) : versions.find((version) => version.version === number)
     if (found === undefined) throw isLatest ? noSubject(subject) : noVersion(version)
     return found
   }
@@ -69,7 +71,7 @@ export class Catalog {
     for (const [other, { byId }] of this.state.contexts) {
       const found = byId.get(id)
       const full = subjectText({ context: other, name })
-      if (context === DEFAULT_CONTEXT && found?.some((one) => one.subject === full) === true) return found
+      if (context === DEFAULT_CONTEXT && found?.some((version) => version.subject === full) === true) return found
     }
     throw noSchema(`${id} `)
   }
@@ -83,9 +85,13 @@ export class Catalog {
   ): Version | null {
     const text = options.normalize ? parsed.normalized : parsed.identity
     const versions = this.versions(subject, options).toReversed()
-    const found = versions.find((one) => {
-      if (one.schemaType !== content.schemaType || !hasSameExtras(one, content)) return false
-      return one.schema === parsed.text || one.schema === content.schema || this.#hasText(one, text, options.normalize)
+    const found = versions.find((version) => {
+      if (version.schemaType !== content.schemaType || !hasSameExtras(version, content)) return false
+      return (
+        version.schema === parsed.text ||
+        version.schema === content.schema ||
+        this.#hasText(version, text, options.normalize)
+      )
     })
     return found ?? null
   }
@@ -121,11 +127,12 @@ export class Catalog {
   referencing(version: Version, requested: DeletedFilter = {}): Version[] {
     return [...this.state.subjects.values()].flatMap((versions) =>
       [...versions.values()].filter(
-        (one) =>
-          matchesFilter(one, requested) &&
-          one.references.some(
+        (candidate) =>
+          matchesFilter(candidate, requested) &&
+          candidate.references.some(
             (reference) =>
-              reference.version === version.version && this.#targetName(reference.subject, one) === version.subject,
+              reference.version === version.version &&
+              this.#targetName(reference.subject, candidate) === version.subject,
           ),
       ),
     )
@@ -161,20 +168,20 @@ function contextOf(subject: string): string {
   return `:${parseSubject(subject).context}:`
 }
 
-function hasSameExtras(one: Version, requested: Content): boolean {
+function hasSameExtras(stored: Version, requested: Content): boolean {
   const references = (list: Content['references']): string =>
     JSON.stringify(list.map(({ name, subject, version }) => [name, subject, version]))
   return (
-    references(one.references) === references(requested.references) &&
-    isSame(one.metadata, requested.metadata) &&
-    isSame(one.ruleSet, requested.ruleSet)
+    references(stored.references) === references(requested.references) &&
+    isSame(stored.metadata, requested.metadata) &&
+    isSame(stored.ruleSet, requested.ruleSet)
   )
 }
 
-function isSame(one: Metadata | Content['ruleSet'], requested: Metadata | Content['ruleSet']): boolean {
+function isSame(metadata: Metadata | Content['ruleSet'], requested: Metadata | Content['ruleSet']): boolean {
   return (
     requested === null ||
-    (one !== null && JSON.stringify(normalizeRules(one)) === JSON.stringify(normalizeRules(requested)))
+    (metadata !== null && JSON.stringify(normalizeRules(metadata)) === JSON.stringify(normalizeRules(requested)))
   )
 }
 

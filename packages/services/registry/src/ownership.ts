@@ -57,7 +57,7 @@ export class Ownership {
 
   /** True if any version has a contract, including soft-deleted ones, whose rules readers still execute. */
   isGoverned(subject: string): boolean {
-    return this.#catalog.versions(subject, { deleted: true }).some((one) => this.#hasContract(one, subject))
+    return this.#catalog.versions(subject, { deleted: true }).some((version) => this.#hasContract(version, subject))
   }
 
   /**
@@ -68,7 +68,7 @@ export class Ownership {
     const versions = this.#catalog.versions(subject)
     const latest = versions.at(-1)
     const candidates = [content, { ...content, ...inherited }, ...versions.slice(-1)]
-    if (!candidates.some((one) => this.#hasContract(one, subject))) return null
+    if (!candidates.some((candidate) => this.#hasContract(candidate, subject))) return null
     if (latest === undefined) return 'register its first version with tags or rules'
     if (!isEquivalent(content.ruleSet, inherited.ruleSet)) return 'change its rules'
     if (!isEquivalent(withoutVersion(content.metadata), withoutVersion(inherited.metadata))) {
@@ -99,7 +99,9 @@ export class Ownership {
     }
     const existing = new Set(this.#fieldsOf(latest, subject).map(({ fullName }) => fullName))
     // A field that the owner has removed must not return without its tag, because older producers still write it.
-    const history = this.#catalog.versions(subject, { deleted: true }).flatMap((one) => this.#fieldsOf(one, subject))
+    const history = this.#catalog
+      .versions(subject, { deleted: true })
+      .flatMap((version) => this.#fieldsOf(version, subject))
     const reserved = new Set(history.filter(({ tags }) => tags.length > 0).map(({ name }) => name))
     const coversAllFields = enabledRules(content.ruleSet ?? undefined, 'domainRules').some(
       ({ type, tags }) => type !== 'CEL' && normalizeRules(tags ?? null) === null,
@@ -132,8 +134,8 @@ function declaresContract({ schema, metadata, ruleSet }: Content): boolean {
   )
 }
 
-function isEquivalent(one: unknown, other: unknown): boolean {
-  return sortedJson(one ?? null) === sortedJson(other ?? null)
+function isEquivalent(value: unknown, other: unknown): boolean {
+  return sortedJson(value ?? null) === sortedJson(other ?? null)
 }
 
 /** Confluent's clients put the expected version number into the metadata. */
@@ -165,9 +167,9 @@ function withoutNewFields(next: unknown, previous: unknown, key = ''): unknown {
   let kept: unknown[] = APPENDABLE.has(key) ? next.slice(0, previous.length) : next
   if (key === 'fields' || key === 'field') {
     const names = new Set(previous.filter(isObject).map(({ name }) => name))
-    kept = kept.filter((one) => !isObject(one) || names.has(one['name']) || 'aliases' in one)
+    kept = kept.filter((item) => !isObject(item) || names.has(item['name']) || 'aliases' in item)
   }
-  return kept.map((one, at) => withoutNewFields(one, previous[at]))
+  return kept.map((item, index) => withoutNewFields(item, previous[index]))
 }
 
 /** Keywords that could redirect an existing `$ref`. */

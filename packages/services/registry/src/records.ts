@@ -16,18 +16,18 @@ export const schemaKey = (subject: string, version: number): JsonObject => ({
   magic: 1,
 })
 
-export const schemaRecord = (one: Omit<Version, 'guid' | 'timestamp'>): SchemaRecord => ({
-  key: schemaKey(one.subject, one.version),
+export const schemaRecord = (stored: Omit<Version, 'guid' | 'timestamp'>): SchemaRecord => ({
+  key: schemaKey(stored.subject, stored.version),
   value: {
-    subject: one.subject,
-    version: one.version,
-    id: one.id,
-    ...(one.schemaType === 'AVRO' ? {} : { schemaType: one.schemaType }),
-    ...(one.references.length === 0 ? {} : { references: one.references }),
-    ...(one.metadata === null ? {} : { metadata: one.metadata }),
-    ...(one.ruleSet === null ? {} : { ruleSet: one.ruleSet }),
-    schema: one.schema,
-    deleted: one.deleted,
+    subject: stored.subject,
+    version: stored.version,
+    id: stored.id,
+    ...(stored.schemaType === 'AVRO' ? {} : { schemaType: stored.schemaType }),
+    ...(stored.references.length === 0 ? {} : { references: stored.references }),
+    ...(stored.metadata === null ? {} : { metadata: stored.metadata }),
+    ...(stored.ruleSet === null ? {} : { ruleSet: stored.ruleSet }),
+    schema: stored.schema,
+    deleted: stored.deleted,
   },
 })
 

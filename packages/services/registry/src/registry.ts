@@ -141,8 +141,8 @@ export class Registry {
       version === null
         ? this.#compatibilityGroupVersions(subject, request.metadata, compatibilityGroup)
         : this.#versionsToCompare(subject, version)
-    return incompatibilities({ schemaType: request.schemaType, schema }, versions, compatibilityLevel, (one) =>
-      this.#schemas.stored(one),
+    return incompatibilities({ schemaType: request.schemaType, schema }, versions, compatibilityLevel, (version) =>
+      this.#schemas.stored(version),
     )
   }
 
@@ -301,9 +301,9 @@ export class Registry {
     }
     // A new reference could give its owner a say in this subject's tags, and stops readers that may not fetch it.
     const accepted = new Set(
-      this.catalog.versions(subject).flatMap(({ references }) => references.map((one) => one.subject)),
+      this.catalog.versions(subject).flatMap(({ references }) => references.map((reference) => reference.subject)),
     )
-    if (permission === 'producer' && content.references.some((one) => !accepted.has(one.subject))) {
+    if (permission === 'producer' && content.references.some((reference) => !accepted.has(reference.subject))) {
       return 'add a reference to another subject'
     }
     return this.#ownership.reservedChange(
@@ -358,14 +358,14 @@ export class Registry {
 
   /** Resolves reference version -1 to the latest version. */
   #resolveReferences({ references }: SchemaRequest, subject: string): Reference[] {
-    return references.map((one) => ({ ...one, version: this.#schemas.target(one, subject).version }))
+    return references.map((reference) => ({ ...reference, version: this.#schemas.target(reference, subject).version }))
   }
 
   #compatibilityGroupVersions(subject: string, metadata: Metadata | null, group: string | undefined): Version[] {
     const versions = this.catalog.versions(subject).toReversed()
     if (group === undefined) return versions
     const own = metadata?.properties?.[group]
-    return versions.filter((one) => one.metadata?.properties?.[group] === own)
+    return versions.filter((version) => version.metadata?.properties?.[group] === own)
   }
 
   /** A subject without versions has no latest one, so every schema is compatible with it. */
@@ -425,11 +425,11 @@ export class Registry {
 }
 
 function mergeMetadata(parts: readonly (Metadata | null | undefined)[]): Metadata | null {
-  const given = parts.filter((one) => one !== null && one !== undefined)
+  const given = parts.filter((part) => part !== null && part !== undefined)
   if (given.length === 0) return null
-  const tags = Object.fromEntries(given.flatMap((one) => Object.entries(one.tags ?? {})))
-  const properties = Object.fromEntries(given.flatMap((one) => Object.entries(one.properties ?? {})))
-  const sensitive = [...new Set(given.flatMap((one) => one.sensitive ?? []))]
+  const tags = Object.fromEntries(given.flatMap((metadata) => Object.entries(metadata.tags ?? {})))
+  const properties = Object.fromEntries(given.flatMap((metadata) => Object.entries(metadata.properties ?? {})))
+  const sensitive = [...new Set(given.flatMap((metadata) => metadata.sensitive ?? []))]
   return {
     ...(Object.keys(tags).length === 0 ? {} : { tags }),
     ...(Object.keys(properties).length === 0 ? {} : { properties }),
@@ -439,11 +439,11 @@ function mergeMetadata(parts: readonly (Metadata | null | undefined)[]): Metadat
 
 /** A later rule replaces an earlier one with the same name. */
 function mergeRules(parts: readonly (RuleSet | null | undefined)[]): RuleSet | null {
-  const given = parts.filter((one) => one !== null && one !== undefined)
+  const given = parts.filter((part) => part !== null && part !== undefined)
   if (given.length <= 1) return given[0] ?? null
   const merged: Record<string, unknown> = {}
   for (const kind of ['migrationRules', 'domainRules', 'encodingRules'] as const) {
-    const rules = new Map(given.flatMap((one) => one[kind] ?? []).map((rule) => [rule.name, rule]))
+    const rules = new Map(given.flatMap((ruleSet) => ruleSet[kind] ?? []).map((rule) => [rule.name, rule]))
     if (rules.size > 0) merged[kind] = [...rules.values()]
   }
   return merged

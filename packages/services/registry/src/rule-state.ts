@@ -75,7 +75,7 @@ export class RuleState {
   /** The newest live version of an enforced subject that could not be kept, or 0. */
   lastLostVersion(subject: string): number {
     const lost = this.enforced.has(subject) ? this.#required.get(subject)!.lost : []
-    return [...lost].reduce((last, one) => Math.max(last, one), 0)
+    return [...lost].reduce((last, version) => Math.max(last, version), 0)
   }
 
   /** Throws an error for a record that is damaged, or that displaces a required version. */
@@ -232,7 +232,7 @@ export class RuleState {
 }
 
 function referencesOf({ subject, references }: Version): string[] {
-  return references.map((one) => qualifySubject(parseSubject(subject).context, one.subject))
+  return references.map((reference) => qualifySubject(parseSubject(subject).context, reference.subject))
 }
 
 function parseVersion(subject: string, version: number, text: string, timestamp: number): CachedVersion {

@@ -105,7 +105,7 @@ export class SchemaRules {
   }
 
   isConfigured(topic: string): boolean {
-    return PARTS.some((part) => this.#versionsOf(`${topic}-${part}`).some((one) => one.hasEnforceProperty))
+    return PARTS.some((part) => this.#versionsOf(`${topic}-${part}`).some((version) => version.hasEnforceProperty))
   }
 
   /** Also true if only an older version has a rule, which applies again once the newer versions are deleted. */
@@ -158,7 +158,7 @@ export class SchemaRules {
     if (level === null) return null
     // If two versions share an id, the later one wins.
     const byName = new Map(
-      versions.toReversed().flatMap((one) => [one.id, one.guid].map((name) => [name, one] as const)),
+      versions.toReversed().flatMap((version) => [version.id, version.guid].map((name) => [name, version] as const)),
     )
     const refused = `the topic ${topic} rejected the ${part}`
     const hasContract = level === 'value' && versions.some(hasWriteRules)
@@ -170,7 +170,7 @@ export class SchemaRules {
       if (bytes === null) return null
       const [header = null, ...others] = record.headers.filter(({ key }) => key === headerKey).map(({ value }) => value)
       // Some clients use the first header, and others the last.
-      if (others.some((one) => (one === null ? header !== null : header?.equals(one) !== true))) {
+      if (others.some((other) => (other === null ? header !== null : header?.equals(other) !== true))) {
         return `${refused}, because it has conflicting ${headerKey} headers`
       }
       const named = namedSchema(bytes, header)

@@ -62,7 +62,7 @@ export class Schemas {
     const name = qualifySubject(parseSubject(from).context, subject)
     const versions = this.#state.subjects.get(name)
     const found =
-      version === -1 ? [...(versions?.values() ?? [])].findLast((one) => !one.deleted) : versions?.get(version)
+      version === -1 ? [...(versions?.values() ?? [])].findLast((version) => !version.deleted) : versions?.get(version)
     if (found !== undefined) return found
     throw invalidSchema(`it refers to version ${version} of the subject "${subject}", which does not exist`)
   }

@@ -107,7 +107,7 @@ export class State {
     const versions = this.subjects.get(subject) ?? new Map<number, Version>()
     const old = versions.get(version)
     if (old !== undefined) {
-      const others = context.byId.get(old.id)!.filter((one) => one !== old)
+      const others = context.byId.get(old.id)!.filter((version) => version !== old)
       if (others.length === 0) context.byId.delete(old.id)
       else context.byId.set(old.id, others)
     }
@@ -137,7 +137,7 @@ export class State {
       versions.set(version, deleted)
       byId.set(
         old.id,
-        byId.get(old.id)!.map((one) => (one === old ? deleted : one)),
+        byId.get(old.id)!.map((version) => (version === old ? deleted : version)),
       )
     }
   }

@@ -27,15 +27,15 @@ export interface DocumentOptions {
 const NUMERIC_CONFIGS = ['retention.ms', 'retention.bytes', 'delete.retention.ms', 'max.message.bytes']
 
 export function asyncApiOf({ title, version, broker, hasTls, registryUrl, channels }: DocumentOptions): object {
-  const contracts = channels.flatMap(({ key, value }) => [key, value]).filter((one) => one !== null)
+  const contracts = channels.flatMap(({ key, value }) => [key, value]).filter((schema) => schema !== null)
   const kafka = { ...(registryUrl !== null && { schemaRegistryUrl: registryUrl }), ...BINDING }
   return {
     asyncapi: '3.0.0',
     info: { title, version },
     servers: { kafka: { host: broker, protocol: hasTls ? 'kafka-secure' : 'kafka', bindings: { kafka } } },
-    channels: Object.fromEntries(channels.map((one) => [one.info.name, channelOf(one)])),
+    channels: Object.fromEntries(channels.map((channel) => [channel.info.name, channelOf(channel)])),
     operations: Object.fromEntries(channels.flatMap(operationsOf)),
-    components: { schemas: Object.fromEntries(contracts.map((one) => [one.subject, schemaOf(one)])) },
+    components: { schemas: Object.fromEntries(contracts.map((contract) => [contract.subject, schemaOf(contract)])) },
   }
 }
 
@@ -44,10 +44,10 @@ function channelOf({ info: { name, partitions }, entry, configs, key, value }: C
   const policy = configs
     .get('cleanup.policy')
     ?.split(',')
-    .map((one) => one.trim())
+    .map((address) => address.trim())
     .filter(Boolean)
   // Larger values would lose precision as JSON numbers.
-  const numbers = NUMERIC_CONFIGS.map((one) => [one, Number(configs.get(one) ?? Number.NaN)] as const).filter(
+  const numbers = NUMERIC_CONFIGS.map((config) => [config, Number(configs.get(config) ?? Number.NaN)] as const).filter(
     ([, number]) => Number.isSafeInteger(number),
   )
   const topicConfiguration = { ...(policy && { 'cleanup.policy': policy }), ...Object.fromEntries(numbers) }

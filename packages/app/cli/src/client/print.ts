@@ -41,14 +41,14 @@ export function table<T>(rows: readonly T[], columns: Columns<T>): string {
   const titles = Object.keys(columns)
   const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)))
   const isNumber = titles.map(
-    (_, at) => cells.length > 0 && cells.every((row) => row[at] === null || typeof row[at] === 'number'),
+    (_, index) => cells.length > 0 && cells.every((row) => row[index] === null || typeof row[index] === 'number'),
   )
   const lines = [titles, ...cells.map((row) => row.map(formatCell))]
-  const widths = titles.map((_, at) => Math.max(...lines.map((line) => line[at]!.length)))
+  const widths = titles.map((_, index) => Math.max(...lines.map((line) => line[index]!.length)))
   return lines
     .map((line) =>
       line
-        .map((text, at) => (isNumber[at] === true ? text.padStart(widths[at]!) : text.padEnd(widths[at]!)))
+        .map((text, index) => (isNumber[index] === true ? text.padStart(widths[index]!) : text.padEnd(widths[index]!)))
         .join('  ')
         .trimEnd(),
     )

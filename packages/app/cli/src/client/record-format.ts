@@ -77,7 +77,7 @@ const HEADER_VERBS: Verbs<Header> = {
 export function headersOf({ headers }: Pick<ConsumerRecord, 'headers'>): Header[] {
   return Object.entries(headers).flatMap(([key, value]) => {
     const values = Array.isArray(value) ? (value as readonly (Buffer | null)[]) : [value as Buffer | null]
-    return values.map((one) => ({ key, value: one }))
+    return values.map((value) => ({ key, value }))
   })
 }
 

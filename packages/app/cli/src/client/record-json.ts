@@ -66,7 +66,7 @@ export function recordFromJson(line: string): ProducerRecord {
 }
 
 function headersFromJson(list: unknown): Record<string, (string | Buffer | null)[]> {
-  const isHeader = (one: { readonly key?: unknown } | null): boolean => typeof one?.key === 'string'
+  const isHeader = (header: { readonly key?: unknown } | null): boolean => typeof header?.key === 'string'
   if (!Array.isArray(list) || !list.every(isHeader)) {
     throw new CliError('headers must be a list, for example "headers":[{"key":"a","value":"b"}]', { exitCode: 2 })
   }

@@ -80,12 +80,16 @@ export async function sampleTopic(
 async function newestRanges(kafka: Kafka, topic: string, sampleSize: number): Promise<PartitionRange[]> {
   const { offsets } = kafka.admin()
   const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
-  const all = ends.map(({ partition, offset }, at) => ({ partition, to: offset, size: offset - starts[at]!.offset }))
+  const all = ends.map(({ partition, offset }, index) => ({
+    partition,
+    to: offset,
+    size: offset - starts[index]!.offset,
+  }))
   let left = sampleSize
   return all
     .toSorted((a, b) => a.size - b.size)
-    .map(({ partition, to, size }, at) => {
-      const count = Math.min(size, Math.ceil(left / (all.length - at)))
+    .map(({ partition, to, size }, index) => {
+      const count = Math.min(size, Math.ceil(left / (all.length - index)))
       left -= count
       return { topic, partition, from: to - count, to }
     })

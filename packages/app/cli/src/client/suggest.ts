@@ -40,7 +40,7 @@ export async function withGroupSuggestions<T>(kafka: Kafka, groupId: string, wor
       error,
       `group "${groupId}" does not exist`,
       groupId,
-      groups.map((one) => one.groupId),
+      groups.map((group) => group.groupId),
       'group ls',
     )
   }
@@ -52,7 +52,7 @@ export async function withTransactionSuggestions<T>(kafka: Kafka, id: string, wo
     return await work()
   } catch (error) {
     if ((error as KafkaError).code !== 'TRANSACTIONAL_ID_NOT_FOUND') throw error
-    const ids = (await kafka.admin().transactions.list()).map((one) => one.transactionalId)
+    const ids = (await kafka.admin().transactions.list()).map((transaction) => transaction.transactionalId)
     throw notFoundError(error, `transactional id "${id}" does not exist`, id, ids, 'txn ls')
   }
 }

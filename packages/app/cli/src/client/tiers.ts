@@ -39,8 +39,11 @@ export async function readTiers(
   ])
   if (!isAllowed) note('The remote bytes and the upload lag need READ on the topic __remote_log_metadata.')
   return ({ name, id }, { partition, leader, start, end }) => {
-    const replicas = directories?.filter(({ brokerId }) => brokerId === leader).flatMap((one) => one.replicas)
-    const localBytes = replicas?.find((one) => one.topic === name && one.partition === partition)?.bytes ?? null
+    const replicas = directories
+      ?.filter(({ brokerId }) => brokerId === leader)
+      .flatMap((directory) => directory.replicas)
+    const localBytes =
+      replicas?.find((replica) => replica.topic === name && replica.partition === partition)?.bytes ?? null
     if (isAllowed && start !== null && end !== null) return { localBytes, ...usage.of(id, partition, start, end) }
     return { localBytes, remoteBytes: null, uploadLag: null, uploadingSinceMs: null }
   }

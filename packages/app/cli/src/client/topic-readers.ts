@@ -26,13 +26,13 @@ export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[
     const isCurrent = state.toLowerCase() === 'stable' && assigned.length > 0
     const all = isCurrent ? assigned : [...assigned, ...(await groups.committed(group))]
     return Array.from(new Set(all.map(({ topic }) => topic)), (topic) => {
-      const clientIds = assigned.filter((one) => one.topic === topic).map(({ clientId }) => clientId)
+      const clientIds = assigned.filter((partition) => partition.topic === topic).map(({ clientId }) => clientId)
       return { topic, group, clientIds: [...new Set(clientIds)].sort() }
     })
   }
   const ids = (await groups.list())
     .filter(({ protocolType }) => CONSUMER_PROTOCOL_TYPES.has(protocolType))
-    .map((one) => one.groupId)
+    .map((group) => group.groupId)
   const subscriptions = []
   for (let at = 0; at < ids.length; at += DESCRIBE_CONCURRENCY) {
     subscriptions.push(...(await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(fetchSubscriptions))).flat())

@@ -125,7 +125,7 @@ function checkHost(host: string): void {
 
 function operationOf(resource: Resource, text: string): Operation {
   const known: readonly Operation[] = ACL_OPERATIONS[resource]
-  const found = known.find((one) => one === text.toLowerCase())
+  const found = known.find((operation) => operation === text.toLowerCase())
   if (found !== undefined) return found
   throw new CliError(`invalid operation "${text}" for --${resource}. Valid operations: ${known.join(', ')}.`, {
     exitCode: 2,

@@ -65,7 +65,7 @@ async function channelsOf(kafka: Kafka, registry: RegistryClient | null, names: 
     channels.push({
       info,
       entry: entries.get(name) ?? NO_ENTRY,
-      configs: new Map(configsOf.get(name)?.map((one) => [one.name, one.value])),
+      configs: new Map(configsOf.get(name)?.map((config) => [config.name, config.value])),
       readers: readers.get(name) ?? [],
       key: registry && (await contractOf(registry, `${name}-key`)),
       value: registry && (await contractOf(registry, `${name}-value`)),

@@ -53,7 +53,7 @@ async function addController(kafka: Kafka, id: number, options: Options): Promis
     note(`Controller ${id} is already a voter.`)
     return
   }
-  const added = quorum.observers.find((one) => one.nodeId === id && isCaughtUp(quorum, one))!
+  const added = quorum.observers.find((observer) => observer.nodeId === id && isCaughtUp(quorum, observer))!
   if (existingVoter === undefined) await rejectBrokerOnlyNode(kafka, id)
   const address: Address | undefined =
     options.endpoint === undefined ? existingVoter?.endpoints[0] : parseAddress(options.endpoint)
@@ -96,7 +96,7 @@ async function removeController(kafka: Kafka, id: number, options: Options): Pro
 async function removeNode(kafka: Kafka, id: number, options: Options): Promise<void> {
   const { cluster } = kafka.admin()
   const [{ brokers }, quorum] = await Promise.all([cluster.describe(), describeQuorum(kafka)])
-  const broker = brokers.find((one) => one.id === id)
+  const broker = brokers.find((candidate) => candidate.id === id)
   const voter = quorum.voters.find(({ nodeId }) => nodeId === id)
   await requireDrained(kafka, id)
   if (broker === undefined && voter === undefined) {
@@ -133,7 +133,7 @@ async function stopsFetching(kafka: Kafka, id: number): Promise<boolean> {
 }
 
 function isFollowing(quorum: Quorum, id: number): boolean {
-  return [...quorum.voters, ...quorum.observers].some((one) => one.nodeId === id && isCaughtUp(quorum, one))
+  return [...quorum.voters, ...quorum.observers].some((voter) => voter.nodeId === id && isCaughtUp(quorum, voter))
 }
 
 async function requireDrained(kafka: Kafka, id: number): Promise<void> {

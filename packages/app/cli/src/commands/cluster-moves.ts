@@ -47,7 +47,7 @@ export function addDrain(command: Command): void {
       const id = Number(text)
       await planAndMove(options, (brokers, partitions) => {
         const isKnown =
-          brokers.some((broker) => broker.id === id) || partitions.some((one) => one.replicas.includes(id))
+          brokers.some((broker) => broker.id === id) || partitions.some((partition) => partition.replicas.includes(id))
         if (!isKnown) {
           throw new CliError(`broker ${text} not found. List brokers with \`ottla cluster info\``, { exitCode: 3 })
         }
@@ -148,12 +148,14 @@ function showPlan(
     return
   }
   const targets = new Map(moves.map((move) => [nameOf(move), move.target]))
-  const after = before.map((one): PlacedPartition => {
-    const replicas = targets.get(nameOf(one))
-    return replicas === undefined ? one : { ...one, replicas, leader: replicas[0]! }
+  const after = before.map((partition): PlacedPartition => {
+    const replicas = targets.get(nameOf(partition))
+    return replicas === undefined ? partition : { ...partition, replicas, leader: replicas[0]! }
   })
-  const change = (valueOf: (one: PlacedPartition) => number): string => {
-    const [old, next] = [before, after].map((all) => formatCompact(all.reduce((sum, one) => sum + valueOf(one), 0)))
+  const change = (valueOf: (partition: PlacedPartition) => number): string => {
+    const [old, next] = [before, after].map((all) =>
+      formatCompact(all.reduce((sum, partition) => sum + valueOf(partition), 0)),
+    )
     return old === next ? old! : `${old} → ${next}`
   }
   printRows(brokers, output, {

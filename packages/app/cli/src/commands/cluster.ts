@@ -59,11 +59,11 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
     note('Sizes are unknown: the cluster lacks DescribeLogDirs, or denies it to this user.')
   }
   const partitions = topics.flatMap((topic) => topic.partitions)
-  const rows = brokers.map((broker, at) => ({
+  const rows = brokers.map((broker, index) => ({
     ...broker,
     leaders: partitions.filter(({ leader }) => leader === broker.id).length,
     replicas: partitions.filter((partition) => partition.replicas.includes(broker.id)).length,
-    bytes: typeof sizes[at] === 'number' ? sizes[at] : null,
+    bytes: typeof sizes[index] === 'number' ? sizes[index] : null,
   }))
   if (output === 'json') {
     print(
@@ -121,8 +121,8 @@ const MAX_PARTITION_ROWS = 10
 
 /** Many partitions of one topic with the same problem must not push the cause off the screen. */
 export function collapseProblems(problems: readonly HealthProblem[]): HealthProblem[] {
-  const groups = Map.groupBy(problems, (one) =>
-    one.kind === 'partition' ? `${one.subject.replace(/\d+$/, '')} ${one.problem}` : one,
+  const groups = Map.groupBy(problems, (problem) =>
+    problem.kind === 'partition' ? `${problem.subject.replace(/\d+$/, '')} ${problem.problem}` : problem,
   )
   return [...groups.values()].flatMap((group) => {
     if (group.length <= MAX_PARTITION_ROWS) return group
@@ -143,8 +143,8 @@ async function features(kafka: Kafka, { output }: Options): Promise<void> {
 async function quorum(kafka: Kafka, { output }: Options): Promise<void> {
   const { leaderId, leaderEpoch, highWatermark, voters, observers } = await describeQuorum(kafka)
   const rows = [
-    ...voters.map((one) => ({ ...one, role: one.nodeId === leaderId ? 'leader' : 'follower' })),
-    ...observers.map((one) => ({ ...one, role: 'observer' })),
+    ...voters.map((voter) => ({ ...voter, role: voter.nodeId === leaderId ? 'leader' : 'follower' })),
+    ...observers.map((observer) => ({ ...observer, role: 'observer' })),
   ]
   if (output === 'table') print(`epoch ${leaderEpoch}, committed up to ${highWatermark}\n\n`)
   const now = Date.now()

@@ -55,7 +55,7 @@ async function candidates(root: Command, words: readonly string[]): Promise<stri
   let argumentIndex = 0
   for (const [index, word] of words.slice(0, -1).entries()) {
     const lazy = command === root ? lazyCommands.find(({ name }) => name === word) : undefined
-    const next = command.commands.find((one) => one.name() === word || one.aliases().includes(word))
+    const next = command.commands.find((command) => command.name() === word || command.aliases().includes(word))
     if (lazy !== undefined) command = await loadCommand(lazy, root)
     else if (next !== undefined) command = next
     else if (word.startsWith('-')) options.push(word)
@@ -68,7 +68,7 @@ async function candidates(root: Command, words: readonly string[]): Promise<stri
       ? (command.options.find((option) => isNamed(option, before!))!.argChoices ??
         (await fetchNames(before === '--topic' ? 'topic' : '', words)))
       : command.commands.length > 0
-        ? command.commands.map((one) => one.name())
+        ? command.commands.map((command) => command.name())
         : await fetchNames(argumentAt(command, argumentIndex), words)
   return found.filter((word) => word.startsWith(last))
 }

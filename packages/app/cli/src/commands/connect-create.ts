@@ -100,9 +100,9 @@ async function createFromAddress(address: string, settings: Settings, options: C
   const found = await plansFor(address, { ...options, changes: options.changes === true, formats })
   // Overriding a converter also discards its derived settings.
   const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined
-  const plans = found.map((plan, at) => ({
+  const plans = found.map((plan, index) => ({
     ...plan,
-    name: options.name === undefined ? plan.name : options.name + (at === 0 ? '' : `-${at + 1}`),
+    name: options.name === undefined ? plan.name : options.name + (index === 0 ? '' : `-${index + 1}`),
     config: { ...Object.fromEntries(Object.entries(plan.config).filter(isKept)), ...settings },
   }))
   if (options.dryRun === true) {

@@ -78,10 +78,18 @@ async function serveConsole(options: ConsoleOptions): Promise<void> {
   if (isSingleCluster && publicUrls.length === 0) await withKafka(chosen[0]!.options, async () => {})
   const clients = await Promise.all(chosen.map(clientOptionsOf))
   if (publicUrls.length > 0) rejectUnprotectedClusters(chosen, clients)
-  const all = chosen.map((one, at) =>
-    createClusterConsole(one, clients[at]!, isSingleCluster ? '' : clusterPath(one.name), bytesPerSecond, proxies),
+  const all = chosen.map((cluster, index) =>
+    createClusterConsole(
+      cluster,
+      clients[index]!,
+      isSingleCluster ? '' : clusterPath(cluster.name),
+      bytesPerSecond,
+      proxies,
+    ),
   )
-  const app = isSingleCluster ? all[0]!.app : clustersApp(new Map(all.map((one) => [one.name, one.app])))
+  const app = isSingleCluster
+    ? all[0]!.app
+    : clustersApp(new Map(all.map((clusterConsole) => [clusterConsole.name, clusterConsole.app])))
   const http = await startHttp({
     host: HOST,
     port: options.port,
@@ -89,7 +97,7 @@ async function serveConsole(options: ConsoleOptions): Promise<void> {
     metrics: new MetricRegistry(),
     // With several clusters, the console is useful as long as it reaches one.
     notReady: async () => {
-      const reasons = await Promise.all(all.map((one) => one.notReady()))
+      const reasons = await Promise.all(all.map((clusterConsole) => clusterConsole.notReady()))
       return reasons.includes(null) ? null : reasons[0]!
     },
     fallback: () => app,
@@ -102,13 +110,13 @@ async function serveConsole(options: ConsoleOptions): Promise<void> {
   const stop = new ShutdownSignal()
   await stop.requested
   stop.close()
-  await Promise.all(all.map((one) => one.close()))
+  await Promise.all(all.map((clusterConsole) => clusterConsole.close()))
   await http.close()
 }
 
 /** The proxy at a public URL would also expose a cluster that relies on being reachable only from this machine. */
 function rejectUnprotectedClusters(chosen: readonly ChosenCluster[], clients: readonly KafkaOptions[]): void {
-  const unprotected = chosen.find(({ oidc }, at) => oidc === null && !hasCredentials(clients[at]!))
+  const unprotected = chosen.find(({ oidc }, index) => oidc === null && !hasCredentials(clients[index]!))
   if (unprotected === undefined) return
   const message = `cluster ${unprotected.name} does not use authentication, so it cannot share a console with single sign-on`
   throw new CliError(message, { exitCode: 2 })

@@ -88,7 +88,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
     const printBatch = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
       const records = splitWindow === null ? batch : batch.map(splitWindow)
       const readable =
-        schemas === null ? records : await mapSequentially(records, async (one) => await schemas.readable(one))
+        schemas === null ? records : await mapSequentially(records, async (record) => await schemas.readable(record))
       const selected = readable.filter(matches).slice(0, remaining)
       remaining -= selected.length
       if (selected.length > 0) await writeOut(Buffer.concat(selected.map(show)))

@@ -57,7 +57,10 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
     await topics.create({ name: to, partitions: ranges.length })
     print(`created ${to} with ${pluralize(ranges.length, 'partition')}\n`)
   }
-  const total = ranges.reduce((sum, one) => sum + (one.to === null ? Number.POSITIVE_INFINITY : one.to - one.from), 0)
+  const total = ranges.reduce(
+    (sum, range) => sum + (range.to === null ? Number.POSITIVE_INFINITY : range.to - range.from),
+    0,
+  )
   const progress = new Progress(`${from} -> ${to}`, total)
   const producer = target.producer({ compression: 'lz4' })
   try {

@@ -54,9 +54,10 @@ function addLs(command: Command): void {
             return null
           })
           if (all === null) continue
-          const sum = (field: 'waiting' | 'redriven'): number => all.reduce((total, one) => total + one[field], 0)
+          const sum = (field: 'waiting' | 'redriven'): number =>
+            all.reduce((total, summary) => total + summary[field], 0)
           const groups = [...new Set(all.flatMap(({ group }) => group ?? []))].sort()
-          const newest = all.length === 0 ? null : Math.max(...all.map((one) => one.newest))
+          const newest = all.length === 0 ? null : Math.max(...all.map((summary) => summary.newest))
           rows.push({ topic, waiting: sum('waiting'), redriven: sum('redriven'), groups, newest })
         }
         printRows(rows, options.output, {

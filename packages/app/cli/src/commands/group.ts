@@ -175,8 +175,8 @@ async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<
         return {
           group: groupId,
           state: description!.state,
-          topics: [...new Set(partitions.map((one) => one.topic))],
-          lag: partitions.reduce((sum, one) => sum + one.lag, 0),
+          topics: [...new Set(partitions.map((partition) => partition.topic))],
+          lag: partitions.reduce((sum, partition) => sum + partition.lag, 0),
           lagMs: times.length === 0 ? null : Math.max(...times),
         }
       }),
@@ -226,7 +226,7 @@ async function reset(
 ): Promise<void> {
   const { groups } = kafka.admin()
   const committed = named.length > 0 ? [] : await groups.committed(groupId)
-  const topics = named.length > 0 ? named : [...new Set(committed.map((one) => one.topic))]
+  const topics = named.length > 0 ? named : [...new Set(committed.map((offset) => offset.topic))]
   if (topics.length === 0) {
     throw new CliError(`group "${groupId}" has no committed offsets. Specify a topic with --topic`)
   }

@@ -40,7 +40,7 @@ export function kafka(command: Command): void {
         const options = [
           ...(tool.commands ?? []).map((word) => `  ${word}`),
           ...tool.flags.map((flag) => `  --${flag}`),
-          ...tool.values.map((one) => `  --${one} <value>`),
+          ...tool.values.map((value) => `  --${value} <value>`),
         ]
         process.stdout.write(`kafka-${name}: ${tool.description}\n\nOptions:\n${options.sort().join('\n')}\n`)
         return

@@ -64,7 +64,7 @@ async function serve(options: Options): Promise<void> {
     throw new CliError('--max-result-bytes must be a number from 1000 to 10000000', { exitCode: 2 })
   }
   if (timeoutMs < 1 || timeoutMs > 3_600_000) throw new CliError('--timeout must be from 1ms to 1h', { exitCode: 2 })
-  const list = (one: string | undefined): string[] => (one === undefined ? [] : [one])
+  const list = (text: string | undefined): string[] => (text === undefined ? [] : [text])
   const [chosen] = await selectClusters({
     ...options,
     brokers: list(options.brokers),

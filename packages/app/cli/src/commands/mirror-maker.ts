@@ -66,8 +66,8 @@ function textOf({ flow, records, bytesPerSecond, diskLastsMs, retentionLastsMs, 
     `  disk       ${disk}`,
     `  retention  ${retentionLastsMs === null ? 'deletes nothing' : `lasts ${formatDuration(retentionLastsMs)}`}`,
     ...lost.map(
-      (one) =>
-        `  LOST       ${one.topic}-${one.partition}: ${one.count} records, offsets ${one.firstOffset} to ${one.lastOffset}`,
+      (loss) =>
+        `  LOST       ${loss.topic}-${loss.partition}: ${loss.count} records, offsets ${loss.firstOffset} to ${loss.lastOffset}`,
     ),
     '',
   ].join('\n')

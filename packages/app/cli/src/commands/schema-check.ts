@@ -30,8 +30,9 @@ export function addCheck(command: Command): void {
       const checks = await checkSchemas(await schemasOf(subject, file, options), await registryOf(options))
       if (subject !== undefined && checks[0]!.latest === null) await refuseTopicName(subject, options)
       const readers = checks.some(canBreak) ? await withKafka(options, readersOfTopics).catch(errorText) : new Map()
-      const fails = (one: SchemaCheck): boolean => (options.strict === true ? canBreak(one) : one.refusal !== null)
-      for (const line of checks.flatMap((one) => linesOf(one, readers))) print(`${escapeControls(line)}\n`)
+      const fails = (check: SchemaCheck): boolean =>
+        options.strict === true ? canBreak(check) : check.refusal !== null
+      for (const line of checks.flatMap((check) => linesOf(check, readers))) print(`${escapeControls(line)}\n`)
       const failed = checks.filter(fails).map(({ declared }) => declared.subject)
       if (failed.length > 0) throw new CliError(`${pluralize(failed.length, 'breaking change')}: ${failed.join(', ')}`)
     })
@@ -58,7 +59,7 @@ async function schemasOf(
 async function refuseTopicName(name: string, options: RegistryOption): Promise<void> {
   const registry = await registryOf(options)
   const subjects = await registry.request('subjects', 'GET', '/subjects')
-  const meant = subjects.filter((one) => one === `${name}-value` || one === `${name}-key`)
+  const meant = subjects.filter((subject) => subject === `${name}-value` || subject === `${name}-key`)
   if (meant.length > 0) {
     throw new CliError(`subject ${name} does not exist. Did you mean ${meant.join(' or ')}?`, { exitCode: 3 })
   }
@@ -77,7 +78,7 @@ function linesOf(check: SchemaCheck, readers: Readers): string[] {
   const effect = (words: string, reasons: readonly string[]): string[] =>
     reasons.length === 0
       ? []
-      : [`  ${words}`, ...reasons.filter((one) => !refusal?.includes(one)).map((one) => `    ${one}`)]
+      : [`  ${words}`, ...reasons.filter((reason) => !refusal?.includes(reason)).map((reason) => `    ${reason}`)]
   return [
     refusal === null
       ? `${location} is compatible with ${subject} under its compatibility level, but can break consumers`
@@ -96,5 +97,5 @@ function consumersOf(subject: string, readers: Readers): string[] {
   if (groups.length === 0) return [`No group that you may describe reads ${topic}.`]
   const stateOf = ({ clientIds }: Reader): string =>
     clientIds.length === 0 ? 'stopped' : `clients: ${clientIds.join(', ')}`
-  return [`These groups read ${topic}:`, ...groups.map((one) => `  ${one.group} (${stateOf(one)})`)]
+  return [`These groups read ${topic}:`, ...groups.map((group) => `  ${group.group} (${stateOf(group)})`)]
 }

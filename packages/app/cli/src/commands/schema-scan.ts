@@ -66,7 +66,12 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
         // A cluster may have no registry, and the findings are still of use.
         if (options.apply === true) fail(error)
         else note(`warning: cannot load the tags of ${topic}-${part}: ${(error as Error).message}`)
-        return sample.findings[part].map((one) => ({ topic, subject: `${topic}-${part}`, ...one, state: 'not known' }))
+        return sample.findings[part].map((finding) => ({
+          topic,
+          subject: `${topic}-${part}`,
+          ...finding,
+          state: 'not known',
+        }))
       })
       if (options.apply !== true) rows.push(...found)
       else rows.push(...((await applyTags(registry, found).catch(fail)) ?? found))
@@ -82,7 +87,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
       STATE: (row) => row.state,
     })
   }
-  const read = [...samples.values()].reduce((sum, one) => sum + one.records, 0)
+  const read = [...samples.values()].reduce((sum, sample) => sum + sample.records, 0)
   const fields = new Set(rows.map(({ subject, field }) => `${subject} ${field}`)).size
   note(`Found ${pluralize(fields, 'field')} in ${pluralize(read, 'record')} of ${pluralize(topics.length, 'topic')}.`)
   advise(rows)

@@ -99,7 +99,7 @@ function addServer(parent: Command): void {
     .option('--state-dir <path>', 'state directory for persistent queries (default: ~/.local/state/ottla/sql)')
     .option('--set <key=value>', 'set a limit, such as max.persistent.queries=200; may be repeated', collect, [])
     .action(async (options: SqlServerOptions) => {
-      if (parent.options.some((one) => parent.getOptionValueSource(one.attributeName()) === 'cli')) {
+      if (parent.options.some((option) => parent.getOptionValueSource(option.attributeName()) === 'cli')) {
         throw new CliError('options must follow `server`', { exitCode: 2 })
       }
       await (await import('./sql-server.ts')).runSqlServer(options)
@@ -117,7 +117,7 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   void stop.requested.then(() => interrupted.abort())
   // Queries are long-running, so they use longer timeouts than other commands.
   const hasPersistentQuery = statements?.some(
-    (one) => (one.type === 'create' && one.select !== null) || one.type === 'insert select',
+    (statement) => (statement.type === 'create' && statement.select !== null) || statement.type === 'insert select',
   )
   const work = (kafka: Kafka): Promise<void> =>
     statements === null
@@ -128,7 +128,9 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
 
 /** Describes the data loss that needs confirmation, or returns null. */
 function describeDataLoss(statements: readonly Statement[]): string | null {
-  const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
+  const deleted = statements.flatMap((statement) =>
+    statement.type === 'drop' && statement.deletesTopic ? statement.name.text : [],
+  )
   return deleted.length === 0 ? null : `this deletes the topic of ${deleted.join(' and ')} with all its records`
 }
 

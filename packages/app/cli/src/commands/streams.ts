@@ -84,7 +84,10 @@ async function reset(kafka: Kafka, applicationId: string, target: ResetTarget, o
   // Commit first, because the coordinator refuses if a member has joined meanwhile. Commit unchanged offsets too,
   // because that clears the watermarks in their metadata.
   const stale = (await groups.committed(applicationId)).filter(({ topic }) => internal.includes(topic))
-  await groups.commit(applicationId, [...plan, ...stale.map((one) => ({ ...one, offset: 0, metadata: '' }))])
+  await groups.commit(applicationId, [
+    ...plan,
+    ...stale.map((partition) => ({ ...partition, offset: 0, metadata: '' })),
+  ])
   try {
     if (internal.length > 0) await topics.delete(internal)
   } catch (error) {

@@ -35,7 +35,7 @@ async function run(names: readonly string[], options: CatalogOptions): Promise<v
   const isChange = owner !== undefined || description !== undefined || tag.length + removeTag.length > 0
   if (isChange && names.length === 0) throw new CliError('specify the topics to change', { exitCode: 2 })
   const changed = (old: CatalogEntry): CatalogEntry => {
-    const tags = [...new Set([...old.tags, ...tag])].filter((one) => !removeTag.includes(one))
+    const tags = [...new Set([...old.tags, ...tag])].filter((existingTag) => !removeTag.includes(existingTag))
     return checkedEntry({ owner: owner ?? old.owner, description: description ?? old.description, tags })
   }
   await withKafka(options, async (kafka) => {

@@ -178,7 +178,7 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
   const backupsOf = await readBackups(kafka)
   const found = infos.map(({ name, id, partitions }) => {
     const offsetAt = (list: typeof starts, index: number): number | null =>
-      list.succeeded.find((one) => one.topic === name && one.partition === index)?.offset ?? null
+      list.succeeded.find((offset) => offset.topic === name && offset.partition === index)?.offset ?? null
     const overrides = (described.get(name) ?? []).filter(({ source }) => source === 'topic')
     return {
       name,
@@ -198,8 +198,10 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
   const leaders = found.filter(isTiered).flatMap(({ partitions }) => partitions.map(({ leader }) => leader))
   if (leaders.length === 0) return found
   const tiersOf = await readTiers(kafka, leaders)
-  return found.map((one) =>
-    isTiered(one) ? { ...one, partitions: one.partitions.map((row) => ({ ...row, ...tiersOf(one, row) })) } : one,
+  return found.map((topic) =>
+    isTiered(topic)
+      ? { ...topic, partitions: topic.partitions.map((row) => ({ ...row, ...tiersOf(topic, row) })) }
+      : topic,
   )
 }
 
@@ -290,10 +292,16 @@ async function trim(kafka: Kafka, name: string, { before, partition, yes, dryRun
     Promise.all([offsets.list(selection, 'start'), offsets.list(selection, 'end')]),
   )
   const targets = 'to' in position ? await offsets.list(selection, position.to) : null
-  const plan = starts.map((one, index) => {
+  const plan = starts.map((start, index) => {
     const requested = 'offset' in position ? position.offset : targets![index]!.offset
-    const offset = Math.min(Math.max(requested, one.offset), ends[index]!.offset)
-    return { topic: one.topic, partition: one.partition, start: one.offset, offset, records: offset - one.offset }
+    const offset = Math.min(Math.max(requested, start.offset), ends[index]!.offset)
+    return {
+      topic: start.topic,
+      partition: start.partition,
+      start: start.offset,
+      offset,
+      records: offset - start.offset,
+    }
   })
   print(
     table(plan, {

@@ -107,7 +107,9 @@ function addAbort(command: Command): void {
         const { transactions } = kafka.admin()
         const at = { topic, partition: options.partition }
         const producers = await transactions.producers(at)
-        const open = producers.find((one) => one.openSince !== null && String(one.producerId) === options.producer)
+        const open = producers.find(
+          (producer) => producer.openSince !== null && String(producer.producerId) === options.producer,
+        )
         if (open === undefined) {
           const advice = `List open transactions with \`ottla txn producers ${topic}\`.`
           throw new CliError(`producer ${options.producer} has no open transaction in this partition. ${advice}`, {

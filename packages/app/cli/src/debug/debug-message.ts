@@ -65,8 +65,8 @@ function describeMessage(line: string, response: JsonObject): void {
   response.set('hex', bytes.toString('hex'))
 }
 
-function tagsJson(at: TagsAtPath): JsonValue {
-  const tags = at.tags.map(
+function tagsJson(tagged: TagsAtPath): JsonValue {
+  const tags = tagged.tags.map(
     (field): JsonValue =>
       new Map<string, JsonValue>([
         ['tag', BigInt(field.tag)],
@@ -74,7 +74,7 @@ function tagsJson(at: TagsAtPath): JsonValue {
       ]),
   )
   return new Map<string, JsonValue>([
-    ['path', at.path],
+    ['path', tagged.path],
     ['tags', tags],
   ])
 }

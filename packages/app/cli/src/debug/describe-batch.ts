@@ -69,11 +69,11 @@ export function describeBatch(buffer: Buffer, position: number, size: number, ma
     : describeRecordBatch(buffer, position, size, maxDecompressed)
 }
 
-function describeMessage(buffer: Buffer, at: number, size: number, maxDecompressed: number): DescribedBatch {
-  const result = readLegacyRecords(buffer, at, Math.min(maxDecompressed, MAX_DECOMPRESSED_LEGACY))
+function describeMessage(buffer: Buffer, position: number, size: number, maxDecompressed: number): DescribedBatch {
+  const result = readLegacyRecords(buffer, position, Math.min(maxDecompressed, MAX_DECOMPRESSED_LEGACY))
   if (result.error !== null) return result
-  const magic = batchMagic(buffer, at)
-  const codec = messageCodec(buffer, at)
+  const magic = batchMagic(buffer, position)
+  const codec = messageCodec(buffer, position)
   const { records } = result
   const lastOffset = records.at(-1)?.offsetExact ?? -1n
   const json = object([
@@ -84,9 +84,9 @@ function describeMessage(buffer: Buffer, at: number, size: number, maxDecompress
     ['nextOffset', lastOffset + 1n],
     ['sizeInBytes', BigInt(size)],
     ['compression', CODEC_NAMES[codec] ?? null],
-    ['timestampType', magic === 0 ? 'NoTimestampType' : timestampType(isMessageLogAppendTime(buffer, at))],
-    ['maxTimestamp', messageTimestampExact(buffer, at)],
-    ['crc', BigInt(messageCrc(buffer, at))],
+    ['timestampType', magic === 0 ? 'NoTimestampType' : timestampType(isMessageLogAppendTime(buffer, position))],
+    ['maxTimestamp', messageTimestampExact(buffer, position)],
+    ['crc', BigInt(messageCrc(buffer, position))],
     ['valid', true],
   ])
   const list = new RecordList()
@@ -96,7 +96,7 @@ function describeMessage(buffer: Buffer, at: number, size: number, maxDecompress
   return {
     error: null,
     json: list.serializeWithBatch(json),
-    bytes: buffer.subarray(at, at + size),
+    bytes: buffer.subarray(position, position + size),
     decompressedBytes: decompressed,
   }
 }
@@ -109,17 +109,17 @@ function legacyRecordJson(record: LegacyRecord, magic: number): JsonObject {
   return json
 }
 
-function describeRecordBatch(buffer: Buffer, at: number, size: number, maxDecompressed: number): DescribedBatch {
-  const codec = batchCodec(buffer, at)
+function describeRecordBatch(buffer: Buffer, position: number, size: number, maxDecompressed: number): DescribedBatch {
+  const codec = batchCodec(buffer, position)
   const compression = CODEC_NAMES[codec]
   if (compression === undefined) return { error: `Unknown compression type id: ${codec}` }
   const cursor = new RecordCursor()
-  const rebuilt = codec === CompressionCodec.NONE ? builderLike(buffer, at, size) : null
+  const rebuilt = codec === CompressionCodec.NONE ? builderLike(buffer, position, size) : null
   const list = new RecordList()
-  if (cursor.open(buffer, at, { ...READ_LIMITS, bytes: maxDecompressed })) {
+  if (cursor.open(buffer, position, { ...READ_LIMITS, bytes: maxDecompressed })) {
     while (cursor.next() && !list.tooLong) {
       const headers = readHeaders(cursor)
-      list.add(recordJson(cursor, headers, isControlBatch(buffer, at)))
+      list.add(recordJson(cursor, headers, isControlBatch(buffer, position)))
       rebuilt?.appendAt(cursor.offsetDelta, cursor.ownTimestampExact, cursor.key, cursor.value, headers)
     }
   }
@@ -127,40 +127,40 @@ function describeRecordBatch(buffer: Buffer, at: number, size: number, maxDecomp
   if (list.tooLong) return { error: 'too many records to print' }
   return {
     error: null,
-    json: list.serializeWithBatch(headerJson(buffer, at, size, compression)),
-    bytes: rebuilt === null ? buffer.subarray(at, at + size) : rebuilt.build(),
+    json: list.serializeWithBatch(headerJson(buffer, position, size, compression)),
+    bytes: rebuilt === null ? buffer.subarray(position, position + size) : rebuilt.build(),
     decompressedBytes: codec === CompressionCodec.NONE ? 0 : cursor.bytes.length,
   }
 }
 
-function headerJson(buffer: Buffer, at: number, size: number, compression: string): JsonObject {
-  const baseOffset = batchBaseOffsetExact(buffer, at)
-  const lastOffset = BigInt.asIntN(64, baseOffset + BigInt(batchLastOffsetDelta(buffer, at)))
+function headerJson(buffer: Buffer, position: number, size: number, compression: string): JsonObject {
+  const baseOffset = batchBaseOffsetExact(buffer, position)
+  const lastOffset = BigInt.asIntN(64, baseOffset + BigInt(batchLastOffsetDelta(buffer, position)))
   const json = object([
-    ['magic', BigInt(batchMagic(buffer, at))],
+    ['magic', BigInt(batchMagic(buffer, position))],
     ['baseOffset', baseOffset],
     ['lastOffset', lastOffset],
     ['nextOffset', BigInt.asIntN(64, lastOffset + 1n)],
     ['sizeInBytes', BigInt(size)],
     ['compression', compression],
-    ['timestampType', timestampType(isLogAppendTime(buffer, at))],
-    ['maxTimestamp', batchMaxTimestampExact(buffer, at)],
-    ['crc', BigInt(batchCrc(buffer, at))],
+    ['timestampType', timestampType(isLogAppendTime(buffer, position))],
+    ['maxTimestamp', batchMaxTimestampExact(buffer, position)],
+    ['crc', BigInt(batchCrc(buffer, position))],
     ['valid', true],
-    ['batchLength', BigInt(batchLength(buffer, at))],
-    ['partitionLeaderEpoch', BigInt(batchLeaderEpoch(buffer, at))],
-    ['attributes', BigInt(batchAttributes(buffer, at))],
-    ['lastOffsetDelta', BigInt(batchLastOffsetDelta(buffer, at))],
-    ['baseTimestamp', batchBaseTimestampExact(buffer, at)],
-    ['producerId', batchProducerIdExact(buffer, at)],
-    ['producerEpoch', BigInt(batchProducerEpoch(buffer, at))],
-    ['baseSequence', BigInt(batchBaseSequence(buffer, at))],
-    ['lastSequence', BigInt(batchLastSequence(buffer, at))],
-    ['recordCount', BigInt(batchRecordCount(buffer, at))],
-    ['isTransactional', isTransactional(buffer, at)],
-    ['isControlBatch', isControlBatch(buffer, at)],
+    ['batchLength', BigInt(batchLength(buffer, position))],
+    ['partitionLeaderEpoch', BigInt(batchLeaderEpoch(buffer, position))],
+    ['attributes', BigInt(batchAttributes(buffer, position))],
+    ['lastOffsetDelta', BigInt(batchLastOffsetDelta(buffer, position))],
+    ['baseTimestamp', batchBaseTimestampExact(buffer, position)],
+    ['producerId', batchProducerIdExact(buffer, position)],
+    ['producerEpoch', BigInt(batchProducerEpoch(buffer, position))],
+    ['baseSequence', BigInt(batchBaseSequence(buffer, position))],
+    ['lastSequence', BigInt(batchLastSequence(buffer, position))],
+    ['recordCount', BigInt(batchRecordCount(buffer, position))],
+    ['isTransactional', isTransactional(buffer, position)],
+    ['isControlBatch', isControlBatch(buffer, position)],
   ])
-  if (hasDeleteHorizon(buffer, at)) json.set('deleteHorizonMs', batchBaseTimestampExact(buffer, at))
+  if (hasDeleteHorizon(buffer, position)) json.set('deleteHorizonMs', batchBaseTimestampExact(buffer, position))
   return json
 }
 
@@ -194,21 +194,21 @@ function headerOfRecordJson(header: RecordHeader): JsonValue {
 }
 
 /** An uncompressed builder that reproduces this batch's header. */
-function builderLike(buffer: Buffer, at: number, size: number): BatchBuilder {
-  const maxTimestamp = batchMaxTimestampExact(buffer, at)
-  const baseTimestamp = batchBaseTimestampExact(buffer, at)
+function builderLike(buffer: Buffer, position: number, size: number): BatchBuilder {
+  const maxTimestamp = batchMaxTimestampExact(buffer, position)
+  const baseTimestamp = batchBaseTimestampExact(buffer, position)
   return new BatchBuilder({
-    baseOffset: batchBaseOffsetExact(buffer, at),
-    leaderEpoch: batchLeaderEpoch(buffer, at),
-    producerId: batchProducerIdExact(buffer, at),
-    producerEpoch: batchProducerEpoch(buffer, at),
-    baseSequence: batchBaseSequence(buffer, at),
-    transactional: isTransactional(buffer, at),
-    control: isControlBatch(buffer, at),
-    lastOffsetDelta: batchLastOffsetDelta(buffer, at),
+    baseOffset: batchBaseOffsetExact(buffer, position),
+    leaderEpoch: batchLeaderEpoch(buffer, position),
+    producerId: batchProducerIdExact(buffer, position),
+    producerEpoch: batchProducerEpoch(buffer, position),
+    baseSequence: batchBaseSequence(buffer, position),
+    transactional: isTransactional(buffer, position),
+    control: isControlBatch(buffer, position),
+    lastOffsetDelta: batchLastOffsetDelta(buffer, position),
     initialCapacity: size,
-    ...(isLogAppendTime(buffer, at) ? { logAppendTimeMs: maxTimestamp } : { maxTimestampMs: maxTimestamp }),
-    ...(hasDeleteHorizon(buffer, at) ? { deleteHorizonMs: baseTimestamp } : { baseTimestampMs: baseTimestamp }),
+    ...(isLogAppendTime(buffer, position) ? { logAppendTimeMs: maxTimestamp } : { maxTimestampMs: maxTimestamp }),
+    ...(hasDeleteHorizon(buffer, position) ? { deleteHorizonMs: baseTimestamp } : { baseTimestampMs: baseTimestamp }),
   })
 }
 

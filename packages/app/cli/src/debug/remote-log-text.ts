@@ -65,8 +65,8 @@ function readFrame(value: Buffer): { key: number; data: JsonObject } {
 class GarbageError extends ProtocolError {}
 
 /** Kafka reads a signed 32-bit integer and compares it with the limit. Then it uses only the lower 16 bits. */
-function readShort(value: Buffer, at: ByteCursor, what: string): number {
-  const read = readUnsignedVarint(value, at, value.length)
+function readShort(value: Buffer, cursor: ByteCursor, what: string): number {
+  const read = readUnsignedVarint(value, cursor, value.length)
   if (Number.isNaN(read)) throw new ProtocolError(`Error while reading ${what}`)
   if ((read | 0) > 0x7fff) throw new ProtocolError(`Value for ${what} was too large.`)
   return (read << 16) >> 16

@@ -34,7 +34,7 @@ const MAX_CONTROLLERS = 5
 /** Writes the settings, and formats the directories that are new. Throws CliError if a port is in use. */
 export async function prepareLocalCluster(options: LocalClusterOptions): Promise<LocalNode[]> {
   const { brokers, kafkaPort, httpPort, otherCommand, dir } = options
-  const ids = Array.from({ length: brokers }, (_, at) => at + 1)
+  const ids = Array.from({ length: brokers }, (_, index) => index + 1)
   const kafkaPorts = await findFreePorts(kafkaPort, brokers, otherCommand)
   const controllerPorts = await findFreePorts(controllerPortFor(kafkaPort), brokers, otherCommand)
   // With port 0 in its settings, a broker would have another address after each restart.
@@ -126,7 +126,7 @@ async function findFreePorts(first: number, count: number, otherCommand: string)
   const network = new NodeNetwork()
   const candidates = Array.from(
     { length: count },
-    (_, at): Address => ({ host: HOST, port: first === 0 ? 0 : first + at }),
+    (_, index): Address => ({ host: HOST, port: first === 0 ? 0 : first + index }),
   )
   const listeners = await Promise.allSettled(candidates.map(async (address) => await network.listen(address, () => {})))
   const ports: number[] = []

@@ -21,13 +21,15 @@ export const isTiered = (topic: Configs): boolean => topic.get('remote.storage.e
 /** Log cleanup runs periodically, and segment files are deleted after a further delay. */
 function delayOf(topic: Configs, brokers: readonly Configs[], ...tasks: string[]): number {
   const intervalKeys = ['log.retention.check.interval.ms', ...tasks]
-  const slowest = Math.max(...brokers.map((one) => intervalKeys.reduce((sum, key) => sum + msOf(one, key), 0)))
+  const slowest = Math.max(...brokers.map((broker) => intervalKeys.reduce((sum, key) => sum + msOf(broker, key), 0)))
   return slowest + msOf(topic, 'file.delete.delay.ms')
 }
 
 /** The deadline for compacting away the records before a tombstone. Unbounded without `max.compaction.lag.ms`. */
 export function compactionDeadline(topic: Configs, brokers: readonly Configs[], tombstoneMs: number): number | null {
-  if (!hasPolicy(topic, 'compact') || brokers.some((one) => one.get('log.cleaner.enable') === 'false')) return null
+  if (!hasPolicy(topic, 'compact') || brokers.some((broker) => broker.get('log.cleaner.enable') === 'false')) {
+    return null
+  }
   const lag = msOf(topic, 'max.compaction.lag.ms') + msOf(topic, 'min.compaction.lag.ms')
   return bounded(tombstoneMs + lag + delayOf(topic, brokers, 'log.cleaner.backoff.ms'))
 }

@@ -61,7 +61,7 @@ export async function planErasure(kafka: Kafka, registry: RegistryClient, erasur
 
 async function configsOf(kafka: Kafka, type: 'topic' | 'broker', name: string): Promise<Configs> {
   const [described] = await kafka.admin().configs.describe({ type, name })
-  return new Map(described!.entries.map((one) => [one.name, one.value]))
+  return new Map(described!.entries.map((entry) => [entry.name, entry.value]))
 }
 
 /** Being unable to compute a deadline must not prevent the erasure. */
@@ -127,7 +127,7 @@ async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<St
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).sort()
   const chosen = names.filter((name) => topicPolicy(name).erase !== 'skip' && topics?.matches(name) === true)
   const rights = chosen.length === 0 ? [] : await rightsOfTopics(kafka, chosen)
-  const readable = chosen.filter((_, at) => rights[at]!.mayRead)
+  const readable = chosen.filter((_, index) => rights[index]!.mayRead)
   const found = await search(kafka, readable, id)
   const steps: Step[] = []
   for (const [at, place] of chosen.entries()) {

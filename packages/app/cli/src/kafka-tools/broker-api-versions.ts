@@ -17,7 +17,7 @@ async function printAll(kafka: Kafka): Promise<void> {
   for (const { id, host, port, rack } of brokers) {
     const request = ApiVersionsRequestType.create({ clientSoftwareName: 'ottla', clientSoftwareVersion: VERSION })
     const { apiKeys } = await kafka.engine.call(ApiVersionsRequestType, request, broker(id))
-    const offered = new Map(apiKeys.map((one) => [one.apiKey, one]))
+    const offered = new Map(apiKeys.map((api) => [api.apiKey, api]))
     const keys = [...new Set([...clientApis().map(({ key }) => key), ...offered.keys()])].sort((a, b) => a - b)
     const lines = keys.map((key) => {
       const info = apiInfo(key)

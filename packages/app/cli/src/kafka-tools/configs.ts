@@ -107,7 +107,7 @@ function entitiesOf(options: ToolOptions): Entity[] {
     throw new CliError('Each entity name requires its own --entity-type')
   }
   const entities: Entity[] = [
-    ...options.all('entity-type').map((type, at) => ({ type, name: names[at] ?? null })),
+    ...options.all('entity-type').map((type, index) => ({ type, name: names[index] ?? null })),
     ...Object.entries(ENTITY_SHORTHANDS).flatMap(([option, type]) =>
       options.all(option).map((name) => ({ type, name })),
     ),
@@ -176,7 +176,7 @@ async function listEntityNames(kafka: Kafka, type: Resources): Promise<string[]>
   if (type === 'topics') return (await kafka.admin().topics.list({ internal: true })).map((topic) => topic.name)
   if (!type.startsWith('broker')) {
     const resources = await kafka.admin().configs.resources()
-    return resources.filter((one) => one.type === RESOURCES[type].type).map(({ name }) => name)
+    return resources.filter((resource) => resource.type === RESOURCES[type].type).map(({ name }) => name)
   }
   const { brokers } = await kafka.admin().cluster.describe()
   return [...brokers.map(({ id }) => String(id)), ...(type === 'brokers' ? [''] : [])]
@@ -195,7 +195,9 @@ async function entryLines(kafka: Kafka, type: Resources, name: string, all: bool
   return response.results[0]!.configs.filter(({ configSource }) => all || SOURCES[configSource] === own)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((entry) => {
-      const synonyms = entry.synonyms.map((one) => `${SOURCES[one.source]}:${one.name}=${one.value}`).join(', ')
+      const synonyms = entry.synonyms
+        .map((synonym) => `${SOURCES[synonym.source]}:${synonym.name}=${synonym.value}`)
+        .join(', ')
       return `  ${entry.name}=${entry.value} sensitive=${entry.isSensitive} synonyms={${synonyms}}`
     })
 }

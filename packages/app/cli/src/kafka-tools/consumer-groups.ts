@@ -89,7 +89,7 @@ async function describe(kafka: Kafka, groupId: string, options: ToolOptions): Pr
 }
 
 async function printState(kafka: Kafka, { groupId, assignor, state, members }: GroupDescription): Promise<void> {
-  const id = (await consumerGroupsOf(kafka)).find((one) => one.groupId === groupId)!.coordinator
+  const id = (await consumerGroupsOf(kafka)).find((group) => group.groupId === groupId)!.coordinator
   const { host, port } = kafka.engine.metadata.brokers.get(id)!
   const coordinator = `${host}:${port}  (${id})`
   const widths = [Math.max(15, groupId.length), Math.max(25, coordinator.length), 20, 20]
@@ -116,8 +116,8 @@ function printMembers({ groupId, members }: GroupDescription): void {
     clientId,
     String(assignment.length),
   ])
-  const widths = titles.map((title, at) =>
-    Math.max(title === 'GROUP-INSTANCE-ID' ? 17 : 15, ...rows.map((row) => row[at]!.length)),
+  const widths = titles.map((title, index) =>
+    Math.max(title === 'GROUP-INSTANCE-ID' ? 17 : 15, ...rows.map((row) => row[index]!.length)),
   )
   for (const [at, row] of [titles, ...rows].entries()) printLine(`${at === 0 ? '\n' : ''}${alignColumns(row, widths)} `)
 }
@@ -143,15 +143,15 @@ async function printOffsets(kafka: Kafka, { groupId, members }: GroupDescription
   if (topicPartitions.length === 0) return
   const ends = (await partial(offsets.list(topicPartitions, 'end'))).succeeded
   const rows = topicPartitions.map(({ topic, partition, member }) => {
-    const isSamePartition = (one: { topic: string; partition: number }): boolean =>
-      one.topic === topic && one.partition === partition
+    const isSamePartition = (candidate: { topic: string; partition: number }): boolean =>
+      candidate.topic === topic && candidate.partition === partition
     const current = committed.find(isSamePartition)?.offset
     const end = ends.find(isSamePartition)?.offset
     const lag = current === undefined || end === undefined ? '-' : end - current
     const memberColumns = [member?.memberId ?? '-', member?.host ?? '-', member?.clientId ?? '-']
     return [groupId, topic, partition, current ?? '-', end ?? '-', lag, ...memberColumns].map(String)
   })
-  const widest = (at: number): number => Math.max(15, ...rows.map((row) => row[at]!.length))
+  const widest = (columnIndex: number): number => Math.max(15, ...rows.map((row) => row[columnIndex]!.length))
   const widths = [widest(0), widest(1), 10, 15, 15, 15, widest(6), widest(7)]
   const titles = 'GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID'.split(' ')
   printLine('')
@@ -186,7 +186,7 @@ async function selectionOf(kafka: Kafka, groupId: string, options: ToolOptions):
     const [topic = '', partitions] = text.split(':')
     return partitions === undefined
       ? [topic]
-      : partitions.split(',').map((one) => ({ topic, partition: parseInteger('topic', one.trim()) }))
+      : partitions.split(',').map((text) => ({ topic, partition: parseInteger('topic', text.trim()) }))
   })
 }
 
@@ -228,7 +228,7 @@ async function resetOffsets(kafka: Kafka, ids: readonly string[], options: ToolO
     printLine(rows.map((row) => `${row.slice(ids.length === 1 ? 1 : 0).join(',')}\n`).join(''))
     return
   }
-  const widest = (at: number): number => Math.max(15, ...rows.map((row) => String(row[at]).length))
+  const widest = (columnIndex: number): number => Math.max(15, ...rows.map((row) => String(row[columnIndex]).length))
   const widths = [widest(0), widest(1), 10]
   printLine('')
   for (const row of [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows]) printLine(alignColumns(row, widths))

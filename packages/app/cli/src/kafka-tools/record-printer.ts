@@ -47,19 +47,19 @@ export async function recordPrinter(
     )
     if (pairs.length === 0) return ['NO_HEADERS']
     const headerSeparator = properties.get('headers.separator') ?? ','
-    return pairs.flatMap(([name, bytes], at) => [at === 0 ? '' : headerSeparator, `${name}:`, header!(bytes)])
+    return pairs.flatMap(([name, bytes], index) => [index === 0 ? '' : headerSeparator, `${name}:`, header!(bytes)])
   }
   const columns: ((record: ConsumerRecord) => (Buffer | string)[])[] = [
-    ...(isOn('timestamp') ? [(one: ConsumerRecord) => [`${types.get(one.topic)}:${one.timestamp}`]] : []),
-    ...(isOn('partition') ? [(one: ConsumerRecord) => [`Partition:${one.partition}`]] : []),
-    ...(isOn('offset') ? [(one: ConsumerRecord) => [`Offset:${one.offset}`]] : []),
+    ...(isOn('timestamp') ? [(record: ConsumerRecord) => [`${types.get(record.topic)}:${record.timestamp}`]] : []),
+    ...(isOn('partition') ? [(record: ConsumerRecord) => [`Partition:${record.partition}`]] : []),
+    ...(isOn('offset') ? [(record: ConsumerRecord) => [`Offset:${record.offset}`]] : []),
     ...(isOn('headers') ? [headers] : []),
-    ...(isOn('key') ? [(one: ConsumerRecord) => [key!(one.key)]] : []),
-    ...(isOn('value', 'true') ? [(one: ConsumerRecord) => [value!(one.value)]] : []),
+    ...(isOn('key') ? [(record: ConsumerRecord) => [key!(record.key)]] : []),
+    ...(isOn('value', 'true') ? [(record: ConsumerRecord) => [value!(record.value)]] : []),
   ]
   const end = columns.length === 0 ? '' : (properties.get('line.separator') ?? '\n')
   return (record) => {
-    const parts = columns.flatMap((column, at) => [at === 0 ? '' : separator, ...column(record)])
+    const parts = columns.flatMap((column, index) => [index === 0 ? '' : separator, ...column(record)])
     return Buffer.concat([...parts, end].map((part) => Buffer.from(part as string)))
   }
 }

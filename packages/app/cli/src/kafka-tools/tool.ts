@@ -94,5 +94,5 @@ export function printLine(text: string): void {
 
 /** Aligns the columns as Java's `%-15s` does. The last column is not padded. */
 export function alignColumns(cells: readonly (string | number)[], widths: readonly number[]): string {
-  return cells.map((cell, at) => String(cell).padEnd(widths[at] ?? 0)).join(' ')
+  return cells.map((cell, index) => String(cell).padEnd(widths[index] ?? 0)).join(' ')
 }

@@ -105,7 +105,7 @@ function newTopic(name: string, options: ToolOptions): NewTopic {
     ...(replicationFactor === undefined ? {} : { replicationFactor }),
     ...(assignment === undefined
       ? {}
-      : { assignments: assignment.split(',').map((one) => one.split(':').map(Number)) }),
+      : { assignments: assignment.split(',').map((replicas) => replicas.split(':').map(Number)) }),
     configs: Object.fromEntries(resolveUnits(options.pairs('config'))),
   }
 }

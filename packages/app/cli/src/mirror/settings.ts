@@ -136,7 +136,10 @@ async function create(kafka: Kafka, name: string, settings: MirrorSettings): Pro
   }
   await pollUntil(isReported, FIRST_SYNC_TIMEOUT_MS)
   // A status combines several responses, so the first report can arrive before the topics that preceded it.
-  const status = await pollUntil((one) => one.lastContactMs === null || one.partitions.length > 0, METADATA_LAG_MS)
+  const status = await pollUntil(
+    (current) => current.lastContactMs === null || current.partitions.length > 0,
+    METADATA_LAG_MS,
+  )
   if (status.lastContactMs === null && status.partitions.length === 0 && status.problems.length > 0) {
     await mirrors.delete(name)
     throw new CliError(`the mirror was not created. ${escapeControls(status.problems[0]!)}`)

@@ -67,7 +67,7 @@ export function ago(atMs: number | null): string | null {
 /** `mirroring (2 waiting, 1 failed)` */
 function stateOf({ state, partitions }: MirrorStatus): string {
   const troubles = (['waiting', 'failed'] as const).flatMap((bad) => {
-    const count = partitions.filter((one) => one.state === bad).length
+    const count = partitions.filter((partition) => partition.state === bad).length
     return count === 0 ? [] : `${count} ${bad}`
   })
   return troubles.length === 0 ? state : `${state} (${troubles.join(', ')})`
@@ -75,8 +75,8 @@ function stateOf({ state, partitions }: MirrorStatus): string {
 
 /** Prints each reason once, with its first partition. */
 export function noteProblems({ name, problems, warnings, waitingFor, partitions }: MirrorStatus): void {
-  const reasons = partitions.flatMap((one) =>
-    [one.reason, one.gap].flatMap((text) => (text === null ? [] : { one, text })),
+  const reasons = partitions.flatMap((partition) =>
+    [partition.reason, partition.gap].flatMap((text) => (text === null ? [] : { one: partition, text })),
   )
   const ofPartitions = Array.from(
     Map.groupBy(reasons, ({ text }) => text),

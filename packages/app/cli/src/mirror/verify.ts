@@ -78,19 +78,19 @@ async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStat
   const starts = await list(mirror, 'start')
   const sourceEnds = await list(source, 'end')
   const sourceStarts = await list(source, 'start')
-  return partitions.map(({ topic, partition, state, end }, at) => {
-    const to = state === 'stopped' ? end! : ends[at]!.offset
-    const from = Math.min(to, Math.max(starts[at]!.offset, sourceStarts[at]!.offset))
-    const notCopied = Math.max(0, sourceEnds[at]!.offset - to)
+  return partitions.map(({ topic, partition, state, end }, index) => {
+    const to = state === 'stopped' ? end! : ends[index]!.offset
+    const from = Math.min(to, Math.max(starts[index]!.offset, sourceStarts[index]!.offset))
+    const notCopied = Math.max(0, sourceEnds[index]!.offset - to)
     return {
       topic,
       partition,
       from,
       to,
       notCopied,
-      expired: Math.max(0, Math.min(to, starts[at]!.offset) - sourceStarts[at]!.offset),
+      expired: Math.max(0, Math.min(to, starts[index]!.offset) - sourceStarts[index]!.offset),
       isStopped: state === 'stopped',
-      sourceEnd: sourceEnds[at]!.offset,
+      sourceEnd: sourceEnds[index]!.offset,
       isCompacted: compacted.has(topic),
     }
   })
@@ -117,5 +117,5 @@ async function compare(source: Kafka, mirror: Kafka, status: MirrorStatus) {
     }
   }
   await Promise.all(Array.from({ length: PARTITION_CONCURRENCY }, work)).finally(() => progress.end())
-  return ranges.map((range, at) => ({ ...range, ...results[at]! }))
+  return ranges.map((range, index) => ({ ...range, ...results[index]! }))
 }

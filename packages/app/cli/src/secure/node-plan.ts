@@ -26,7 +26,7 @@ export const NODE_NAME = 'node'
 export function planNodes(texts: readonly string[]): PlannedNode[] {
   // A quorum of two fails if either voter does, so a single controller is more available.
   const controllers = texts.length < MAX_CONTROLLERS ? 1 : MAX_CONTROLLERS
-  const nodes = texts.map((text, at): PlannedNode => {
+  const nodes = texts.map((text, index): PlannedNode => {
     const [first = '', ...aliases] = text.split(',')
     const match = /^(?:\[([\da-f:.]+)\]|([^:]+))(?::(\d{1,5}))?$/i.exec(first)
     const host = match?.[1] ?? match?.[2] ?? ''
@@ -34,7 +34,7 @@ export function planNodes(texts: readonly string[]): PlannedNode[] {
     if (![host, ...aliases].every(isHost) || port < 1 || port > 65_533) {
       throw new CliError(`invalid host "${text}": expected HOST, HOST:PORT or HOST,OTHER_NAME`, { exitCode: 2 })
     }
-    return { id: at + 1, host, aliases, port, isController: at < controllers }
+    return { id: index + 1, host, aliases, port, isController: index < controllers }
   })
   const addresses = new Set(
     nodes.flatMap(({ host, port }) => [0, 1, 2].map((portOffset) => `${host}:${port + portOffset}`)),
@@ -60,8 +60,10 @@ export function isSameMachine(a: PlannedNode, b: PlannedNode): boolean {
 
 /** Nodes on one machine need different HTTP ports. */
 function httpPortOf(node: PlannedNode, nodes: readonly PlannedNode[]): number {
-  const taken = nodes.filter((one) => isSameMachine(one, node)).flatMap(({ port }) => [port, port + 1, port + 2])
-  const before = nodes.findLast((one) => one.id < node.id && isSameMachine(one, node))
+  const taken = nodes
+    .filter((candidate) => isSameMachine(candidate, node))
+    .flatMap(({ port }) => [port, port + 1, port + 2])
+  const before = nodes.findLast((candidate) => candidate.id < node.id && isSameMachine(candidate, node))
   let port = before === undefined ? HTTP_PORT : httpPortOf(before, nodes) + HTTP_PORT_STEP
   while (taken.includes(port)) port += HTTP_PORT_STEP
   return port
@@ -73,8 +75,8 @@ export function serverProperties(node: PlannedNode, nodes: readonly PlannedNode[
   const inSync = replicationFactor === 3 ? 2 : 1
   // A single node needs to expose only its client listener.
   const isSingleNode = nodes.length === 1
-  const innerAddress = (one: PlannedNode, portOffset: number): string =>
-    addressOf(isSingleNode ? { ...one, host: 'localhost' } : one, portOffset)
+  const innerAddress = (node: PlannedNode, portOffset: number): string =>
+    addressOf(isSingleNode ? { ...node, host: 'localhost' } : node, portOffset)
   const controllers = nodes.filter(({ isController }) => isController)
   // A node with only loopback names binds only to loopback.
   const isLocal = [node.host, ...node.aliases].every(isLoopback)
@@ -85,7 +87,7 @@ export function serverProperties(node: PlannedNode, nodes: readonly PlannedNode[
   return `process.roles=${node.isController ? 'broker,controller' : 'broker'}
 node.id=${node.id}
 log.dirs=data
-controller.quorum.bootstrap.servers=${controllers.map((one) => innerAddress(one, 1)).join()}
+controller.quorum.bootstrap.servers=${controllers.map((controller) => innerAddress(controller, 1)).join()}
 
 # Clients use CLIENTS and log in with a password. Nodes use NODES and CONTROLLER, and authenticate with certificates.
 listeners=CLIENTS://${listener(0)},NODES://${innerListener(2)}${node.isController ? `,CONTROLLER://${innerListener(1)}` : ''}

@@ -72,7 +72,7 @@ export async function completionsOf(
   const columns = (await Promise.all([...sources].map((source) => orNone(names.columns(source))))).flat()
   // All keywords and functions together would fill the screen.
   if (word === '') return matching(columns, word)
-  const functions = (await orNone(names.functions())).map((one) => `${one.toLowerCase()}(`)
+  const functions = (await orNone(names.functions())).map((name) => `${name.toLowerCase()}(`)
   const found = matching(columns, word)
   return found[0].length > 0 ? found : matching([...KEYWORDS, ...functions], word)
 }
@@ -80,9 +80,13 @@ export async function completionsOf(
 /** A name that has only capitals was declared without quotes, so the user may write it in lower case. */
 function matching(all: readonly string[], prefix: string): [string[], string] {
   const isUpper = /[A-Z]/.test(prefix) && prefix === prefix.toUpperCase()
-  const found = all.flatMap((one) => {
-    if (one.startsWith(prefix)) return one
-    const other = isUpper ? one.toUpperCase() : one === one.toUpperCase() ? one.toLowerCase() : one
+  const found = all.flatMap((candidate) => {
+    if (candidate.startsWith(prefix)) return candidate
+    const other = isUpper
+      ? candidate.toUpperCase()
+      : candidate === candidate.toUpperCase()
+        ? candidate.toLowerCase()
+        : candidate
     return other.startsWith(prefix) ? other : []
   })
   return [[...new Set(found)].sort(), prefix]

@@ -33,7 +33,7 @@ export class RowPrinter {
     for (const line of cells) {
       for (const [at, { text }] of line.entries()) this.#widths[at] = Math.max(this.#widths[at]!, text.length)
     }
-    const isRightAligned = this.#columnNames.map((_, at) => cells.every((line) => line[at]!.isNumber))
+    const isRightAligned = this.#columnNames.map((_, index) => cells.every((line) => line[index]!.isNumber))
     const header = this.#formatLine(this.#columnNames, isRightAligned)
     return (
       (hasNewColumns || hasHeader ? header : '') +
@@ -49,8 +49,8 @@ export class RowPrinter {
   }
 
   #formatLine(cells: readonly string[], isRightAligned: readonly boolean[]): string {
-    const padded = cells.map((text, at) =>
-      isRightAligned[at] ? text.padStart(this.#widths[at]!) : text.padEnd(this.#widths[at]!),
+    const padded = cells.map((text, index) =>
+      isRightAligned[index] ? text.padStart(this.#widths[index]!) : text.padEnd(this.#widths[index]!),
     )
     return `${padded.join('  ').trimEnd()}\n`
   }

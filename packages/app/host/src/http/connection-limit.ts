@@ -27,7 +27,8 @@ export function limitConnections(server: Server, maxConnections: number = MAX_CO
   server.prependListener('connection', (socket: Socket) => {
     if (byAddress.size >= maxConnections) {
       const busiest = [...byAddress.busiest()]
-      const evicted = busiest.slice(0, -GRACE_CONNECTIONS).find((one) => !isResponding(one)) ?? busiest[0]!
+      const evicted =
+        busiest.slice(0, -GRACE_CONNECTIONS).find((connection) => !isResponding(connection)) ?? busiest[0]!
       evicted.forget()
       evicted.socket.destroy()
     }

@@ -55,7 +55,7 @@ export function createListVerifier(users: readonly ListedUser[], token?: string)
       return isValid ? { principal: 'Bearer:token', mayRead: true, mayChange: true } : null
     }
     const { name, password } = credentials
-    const user = users.find((one) => one.name === name)
+    const user = users.find((candidate) => candidate.name === name)
     const isValid = matchesSecret(password, user?.password)
     return isValid ? { principal: `User:${name}`, mayRead: true, mayChange: user!.mayChange } : null
   }

@@ -357,5 +357,5 @@ function clientAddress(config: BrokerConfig, node: KafkaNode): string {
 
 /** A node that is only a controller has just its controller listener. */
 function clientListener({ listeners, controllerListenerNames }: BrokerConfig): BrokerConfig['listeners'][number] {
-  return listeners.find((one) => !controllerListenerNames.includes(one.name)) ?? listeners[0]!
+  return listeners.find((listener) => !controllerListenerNames.includes(listener.name)) ?? listeners[0]!
 }

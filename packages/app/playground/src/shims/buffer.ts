@@ -6,8 +6,8 @@ const from = Buffer.from.bind(Buffer) as Method
 const toString = Reflect.get(Buffer.prototype, 'toString') as Method
 const write = Reflect.get(Buffer.prototype, 'write') as Method
 /** The decoder of base64 also reads base64url. */
-const normalizeEncoding = (argument: unknown, at: number): unknown =>
-  at > 0 && argument === 'base64url' ? 'base64' : argument
+const normalizeEncoding = (argument: unknown, index: number): unknown =>
+  index > 0 && argument === 'base64url' ? 'base64' : argument
 
 Object.assign(Buffer, {
   from: (...args: unknown[]): unknown => Reflect.apply(from, Buffer, args.map(normalizeEncoding)),

@@ -55,7 +55,7 @@ function planDeletions(existing: readonly Acl[], desired: ReadonlyMap<string, Ac
     ...(draft.principal === undefined ? onCluster(['alter']) : []),
   ]
   const protectedPrincipals = new Set([draft.principal, 'User:*', ...needed.map(({ principal }) => principal)])
-  for (const acl of existing.filter((one) => !desired.has(keyOf(one)))) {
+  for (const acl of existing.filter((candidate) => !desired.has(keyOf(candidate)))) {
     const name = formatAcl(acl)
     if (acl.permission === 'allow' && protectedPrincipals.has(acl.principal)) {
       draft.notes.push(

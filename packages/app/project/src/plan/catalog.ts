@@ -18,7 +18,7 @@ export async function planCatalog(topics: readonly DeclaredTopic[], draft: Draft
     const old = entries.get(name)
     const entry = { ...(old ?? NO_ENTRY), ...catalog }
     const details = (['owner', 'description', 'tags'] as const).flatMap((part) => {
-      const [before, after] = [old ?? NO_ENTRY, entry].map((one) => JSON.stringify(one[part]))
+      const [before, after] = [old ?? NO_ENTRY, entry].map((version) => JSON.stringify(version[part]))
       return before === after ? [] : `${part}: ${old === undefined ? '' : `${before} -> `}${after}`
     })
     const apply = (): Promise<void> => writeCatalog(draft.kafka, name, entry)

@@ -15,7 +15,7 @@ export async function planConnectors({ connectors, sections }: Project, draft: D
   const existing = await callWorker(draft, 'names', 'GET', '/connectors')
   for (const connector of connectors) await planConnector(connector, existing.includes(connector.name), draft)
   for (const name of isPruned ? existing : []) {
-    if (connectors.some((one) => one.name === name)) continue
+    if (connectors.some((connector) => connector.name === name)) continue
     const apply = (): Promise<unknown> =>
       callWorker(draft, 'accepted', 'DELETE', `/connectors/${encodeURIComponent(name)}`)
     draft.changes.push({ action: 'delete', kind: 'connector', name, details: [], apply })

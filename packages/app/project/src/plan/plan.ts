@@ -22,7 +22,10 @@ export async function planProject(project: Project, target: Target, options: Pla
   if (problems.length > 0) throw new ProjectError(problems)
   // Deletions come last, connectors before topics, so a failed apply leaves extra resources, not missing ones.
   const isDeletion = ({ action }: Change): boolean => action === 'delete'
-  return { changes: [...changes.filter((one) => !isDeletion(one)), ...changes.filter(isDeletion).reverse()], notes }
+  return {
+    changes: [...changes.filter((change) => !isDeletion(change)), ...changes.filter(isDeletion).reverse()],
+    notes,
+  }
 }
 
 /** Stops at the first change that fails, and rejects with ProjectError. A new plan has the remaining changes. */

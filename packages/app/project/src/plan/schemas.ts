@@ -14,7 +14,9 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
   const { registry } = subjects
   const isKept = (subject: string): boolean => {
     const topic = subject.replace(/-(key|value)$/, '')
-    return project.schemas.some((one) => one.subject === subject) || keptTopics.has(topic) || isManagedTopic(topic)
+    return (
+      project.schemas.some((schema) => schema.subject === subject) || keptTopics.has(topic) || isManagedTopic(topic)
+    )
   }
   for (const subject of await registry.request('subjects', 'GET', '/subjects')) {
     if (isKept(subject)) continue
@@ -45,7 +47,7 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   }
   const changed = contract === undefined ? [] : contractChanges(contract, await registry.latestVersion(subject))
   const details = [
-    ...changed.map((one) => `new ${one}`),
+    ...changed.map((part) => `new ${part}`),
     ...(found === null ? [latest === undefined ? `type: ${schemaType}` : `a new version after ${latest}`] : []),
     ...(isNewLevel
       ? [`compatibility: ${latest === undefined ? '' : `${ownLevel ?? 'default'} -> `}${compatibility}`]

@@ -95,7 +95,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   const { name, location } = topic
   const count = found.partitions.length
   // During a reassignment, a partition has more replicas than its replication factor.
-  const replicas = found.partitions.reduce((least, one) => Math.min(least, one.replicas.length), Infinity)
+  const replicas = found.partitions.reduce((least, partition) => Math.min(least, partition.replicas.length), Infinity)
   const { partitions = count, replicationFactor = replicas } = topic
   if (partitions < count) {
     const advice = `Set "partitions: ${count}", or delete the topic`
@@ -110,7 +110,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   const resource = { type: 'topic', name } as const
   const [described] = await admin.configs.describe(resource)
   const overrides = new Map(
-    described!.entries.filter(({ source }) => source === 'topic').map((one) => [one.name, one.value]),
+    described!.entries.filter(({ source }) => source === 'topic').map((entry) => [entry.name, entry.value]),
   )
   const desired = configsOf(topic, Math.max(replicas, maxReplicas))
   const set = Object.fromEntries(Object.entries(desired).filter(([key, value]) => !isSame(overrides.get(key), value)))

@@ -120,7 +120,7 @@ export class Entry {
   /** Case-insensitive. */
   oneOf<const T extends string>(choices: readonly T[]): T {
     const text = this.string()
-    const found = choices.find((one) => one.toLowerCase() === text.toLowerCase())
+    const found = choices.find((choice) => choice.toLowerCase() === text.toLowerCase())
     if (found !== undefined) return found
     return this.fail(`${this.key} cannot be "${text}". ${didYouMean(text, choices) ?? `Use ${choices.join(', ')}.`}`)
   }

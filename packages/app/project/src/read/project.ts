@@ -58,7 +58,7 @@ export async function readProject(file: string | URL, env: Environment): Promise
   const connectors = (root.connectors?.entries() ?? []).map(parseConnector)
   const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))
   const schemas = await schemasOf(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
-  const others = typed.topics.filter(({ name }) => !listed.some((one) => one.name === name))
+  const others = typed.topics.filter(({ name }) => !listed.some((topic) => topic.name === name))
   const values = connectors.flatMap(({ configs }) => Array.from(configs.values(), ({ value }) => value))
   return {
     topics: [...listed, ...others.map((topic) => ({ ...topic, configs: new Map() }))],
@@ -89,9 +89,9 @@ async function readSections(path: string, env: Environment): Promise<Partial<Rec
 function parseTopic(entry: Entry): DeclaredTopic {
   const keys = ['partitions', 'replicationFactor', 'configs', 'owner', 'description', 'tags'] as const
   const { partitions, replicationFactor, configs, owner, description, tags } = entry.fields(keys)
-  const settings = (configs?.entries() ?? []).map((one): [string, Setting] => [
-    one.key,
-    { location: one.location, value: one.attempt(() => configValueOf(one.key, one.setting())) },
+  const settings = (configs?.entries() ?? []).map((config): [string, Setting] => [
+    config.key,
+    { location: config.location, value: config.attempt(() => configValueOf(config.key, config.setting())) },
   ])
   return {
     location: entry.location,
@@ -104,7 +104,7 @@ function parseTopic(entry: Entry): DeclaredTopic {
       ...(description && {
         description: description.attempt(() => checkedEntry({ description: description.string() }).description),
       }),
-      ...(tags && { tags: tags.attempt(() => checkedEntry({ tags: tags.items().map((one) => one.string()) }).tags) }),
+      ...(tags && { tags: tags.attempt(() => checkedEntry({ tags: tags.items().map((tag) => tag.string()) }).tags) }),
     },
   }
 }
@@ -122,14 +122,16 @@ function resolveUnit(setting: Entry, given: string): string {
 }
 
 function parseConnector(entry: Entry): DeclaredConnector {
-  const settings = entry.entries().map((one) => {
-    const given = one.setting()
-    const fromEnvironment = one.valuesFromEnvironment
-    const value = isSecretName(one.key) ? given : resolveUnit(one, given)
-    const isSecret = fromEnvironment.length > 0 || isSecretName(one.key) || hidePasswords(value) !== value
+  const settings = entry.entries().map((setting) => {
+    const given = setting.setting()
+    const fromEnvironment = setting.valuesFromEnvironment
+    const value = isSecretName(setting.key) ? given : resolveUnit(setting, given)
+    const isSecret = fromEnvironment.length > 0 || isSecretName(setting.key) || hidePasswords(value) !== value
     const secrets = isSecret ? [value, ...fromEnvironment] : []
-    if (one.key === 'name' && value !== entry.key) one.fail(`the connector name must match its key, "${entry.key}"`)
-    return [one.key, { location: one.location, value, secrets }] as const
+    if (setting.key === 'name' && value !== entry.key) {
+      setting.fail(`the connector name must match its key, "${entry.key}"`)
+    }
+    return [setting.key, { location: setting.location, value, secrets }] as const
   })
   const configs = new Map(settings)
   if (!configs.has('connector.class')) entry.fail(`connector ${entry.key} requires a connector.class`)

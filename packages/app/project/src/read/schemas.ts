@@ -41,7 +41,7 @@ export async function schemasOf(
   typed: readonly DeclaredSchema[],
   dir: string,
 ): Promise<DeclaredSchema[]> {
-  const all = new Map(typed.map((one) => [one.subject, one]))
+  const all = new Map(typed.map((schema) => [schema.subject, schema]))
   for (const entry of entries) {
     const fields = entry.fields(['file', 'schema', 'type', 'compatibility', 'references', 'tags', 'rules'])
     const { key: subject, location } = entry
@@ -54,9 +54,11 @@ export async function schemasOf(
       continue
     }
     const { source, text, schemaType } = await readSchemaSource(entry, fields, dir)
-    const references = (fields.references?.entries() ?? []).map((one) => ({
-      name: one.key,
-      to: all.get(one.string()) ?? one.fail(`declare the subject ${one.string()} above the schemas that refer to it`),
+    const references = (fields.references?.entries() ?? []).map((reference) => ({
+      name: reference.key,
+      to:
+        all.get(reference.string()) ??
+        reference.fail(`declare the subject ${reference.string()} above the schemas that refer to it`),
     }))
     const schema = source.attempt(() => formats[schemaType]!.parse(text, namedSchemas(references)))
     all.set(subject, {
@@ -80,11 +82,11 @@ async function parseContract(
   if (location === undefined) return undefined
   const tagsOf = (field: Entry): string[] => {
     const all: unknown[] = [field.json()].flat()
-    return all.every((one) => typeof one === 'string')
+    return all.every((tag) => typeof tag === 'string')
       ? all
       : field.fail(`${field.key} requires a tag or a list of tags`)
   }
-  const tags = fields.tags && Object.fromEntries(fields.tags.entries().map((one) => [one.key, tagsOf(one)]))
+  const tags = fields.tags && Object.fromEntries(fields.tags.entries().map((field) => [field.key, tagsOf(field)]))
   const given = fields.rules?.json()
   const ruleSet =
     given === undefined || isObject(given) ? given : location.fail('rules must contain lists such as domainRules')
@@ -118,5 +120,5 @@ async function readSchemaSource(
 /** The transitive references, in dependency order. */
 function namedSchemas(references: DeclaredSchema['references']): NamedSchema[] {
   const all = references.flatMap(({ name, to }) => [...namedSchemas(to.references), { name, schema: to.schema.text }])
-  return [...new Map(all.map((one) => [one.name, one])).values()]
+  return [...new Map(all.map((reference) => [reference.name, reference])).values()]
 }

@@ -15,7 +15,7 @@ export const lastValuesStay: Checker = {
         if (!allowed.includes(shown)) {
           found.push(`${key} has the value ${shown}, but ${allowed.join(' or ')} is the last one`)
         }
-        const isInOrder = numbers.every((value, at) => at === 0 || value > numbers[at - 1]!)
+        const isInOrder = numbers.every((value, index) => index === 0 || value > numbers[index - 1]!)
         if (!isInOrder) found.push(`${key} had the values ${numbers.join()}`)
         return found
       }),

@@ -26,7 +26,10 @@ function* metadataRegressions(history: History): Generator<string> {
       }
     }
   }
-  for (const { observation, floor } of findRegressions(observations, (one) => `${one.op.broker} ${subjectKey(one)}`)) {
+  for (const { observation, floor } of findRegressions(
+    observations,
+    (observation) => `${observation.op.broker} ${subjectKey(observation)}`,
+  )) {
     yield `${nameOf(observation.topicPartition)} has leader epoch ${observation.value} after ${floor}`
   }
 }

@@ -10,8 +10,8 @@ export function difference(sent: SentRecord, seen: SeenRecord): string | null {
   }
   const sameHeaders =
     seen.headers.length === sent.headers.length &&
-    sent.headers.every(({ key, value }, at) => {
-      const header = seen.headers[at]!
+    sent.headers.every(({ key, value }, index) => {
+      const header = seen.headers[index]!
       return header.key === key && sameBytes(header.value, value)
     })
   return sameHeaders ? null : 'with other headers'

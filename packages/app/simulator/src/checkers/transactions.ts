@@ -76,7 +76,7 @@ const movesOnce: Checker = {
   check: (history) =>
     history.of('moves').flatMap(({ sent, attempted, moved }) => {
       const missing = [...sent].filter((record) => !moved.includes(record))
-      const doubled = moved.filter((record, at) => moved.indexOf(record) !== at)
+      const doubled = moved.filter((record, index) => moved.indexOf(record) !== index)
       const invented = moved.filter((record) => !attempted.has(record))
       return [
         ...missing.map((record) => `record ${record} was not moved`),

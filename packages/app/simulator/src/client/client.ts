@@ -81,13 +81,13 @@ export class Client {
   }
 
   /** Connects to the partition's leader, or to any broker if none is known. Throws Unreachable. */
-  async leader(at: PartitionRef): Promise<PeerConnection> {
-    return await this.#connectToOwner(this.#leaders, keyOf(at), () => this.#findLeaders())
+  async leader(partition: PartitionRef): Promise<PeerConnection> {
+    return await this.#connectToOwner(this.#leaders, keyOf(partition), () => this.#findLeaders())
   }
 
   /** False if the client knows that another machine leads the partition. */
-  mayLead(broker: string, at: PartitionRef): boolean {
-    return (this.#leaders.get(keyOf(at)) ?? broker) === broker
+  mayLead(broker: string, partition: PartitionRef): boolean {
+    return (this.#leaders.get(keyOf(partition)) ?? broker) === broker
   }
 
   /**

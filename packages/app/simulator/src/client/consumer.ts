@@ -132,7 +132,9 @@ export class Consumer {
     const assigned = [...this.#assigned.values()]
     const first = this.#client.random.pick(assigned)
     const peer = await this.#client.leader(first.topicPartition)
-    const led = assigned.filter((one) => one === first || this.#client.mayLead(peer.address.host, one.topicPartition))
+    const led = assigned.filter(
+      (partition) => partition === first || this.#client.mayLead(peer.address.host, partition.topicPartition),
+    )
     return { peer, led }
   }
 

@@ -56,12 +56,12 @@ export class ShareWorker {
   #sessionEpoch = 0
 
   /** All workers share `assigned`. It has the partitions that the group has ever assigned to one of them. */
-  constructor(client: Client, history: History, group: string, at: PartitionRef, assigned: Set<number>) {
+  constructor(client: Client, history: History, group: string, partition: PartitionRef, assigned: Set<number>) {
     this.#assigned = assigned
     this.#client = client
     this.#history = history
     this.#group = group
-    this.#partition = at
+    this.#partition = partition
     this.#memberId = randomUuid(client.random)
   }
 

@@ -35,7 +35,7 @@ export class GroupRules {
       // A classic group that changes its protocol keeps the assignment of its leader.
       const isUpgrade = records.some(({ kind }) => kind === 'classic')
       const hasNewTarget = records.some(
-        (one) => one.kind === 'consumer' && one.record.type === 'ConsumerGroupTargetAssignmentMetadata',
+        (record) => record.kind === 'consumer' && record.record.type === 'ConsumerGroupTargetAssignmentMetadata',
       )
       if (hasNewTarget && !isUpgrade) this.#checkTarget(groupId, group)
     }
@@ -57,12 +57,12 @@ export class GroupRules {
     // A consumer group also ends when it becomes a classic group.
     const isDeletion =
       batch.some(
-        (one) =>
-          one.kind === 'consumer' &&
-          one.group === groupId &&
-          one.record.type === 'ConsumerGroupMetadata' &&
-          one.record.value === null,
-      ) && !batch.some((one) => one.kind === 'classic' && one.value !== null)
+        (record) =>
+          record.kind === 'consumer' &&
+          record.group === groupId &&
+          record.record.type === 'ConsumerGroupMetadata' &&
+          record.record.value === null,
+      ) && !batch.some((record) => record.kind === 'classic' && record.value !== null)
     this.#rules.must('G11', !isDeletion, () => `${text()}, because the group is deleted`)
   }
 
@@ -124,13 +124,15 @@ export class GroupRules {
     this.#rules.must('G5', duplicate === undefined, () => `${text()} has ${duplicate} twice`)
     for (const [topicId, partitions] of Map.groupBy(all, topicIdOf)) {
       const count = Math.max(partitions.length, this.#findTopic(topicId)?.partitions ?? 0)
-      const missing = Array.from({ length: count }, (_, n) => `${topicId}/${n}`).find((one) => !all.includes(one))
+      const missing = Array.from({ length: count }, (_, n) => `${topicId}/${n}`).find(
+        (partition) => !all.includes(partition),
+      )
       this.#rules.must('G5', missing === undefined, () => `${text()} lacks ${missing}`)
     }
     for (const [memberId, partitions] of group.targets) {
       const member = group.members.get(memberId)
       const topics = member === undefined ? [] : topicsOf(group, member)
-      const other = partitions.find((one) => !topics.includes(this.#findTopic(topicIdOf(one))?.topic ?? ''))
+      const other = partitions.find((partition) => !topics.includes(this.#findTopic(topicIdOf(partition))?.topic ?? ''))
       this.#rules.must('G5', other === undefined, () => `${text()} gives ${other} to ${memberId}`)
     }
   }
@@ -147,5 +149,5 @@ function topicIdOf(partition: string): string {
 }
 
 function findDuplicate(texts: readonly string[]): string | undefined {
-  return texts.find((text, at) => texts.indexOf(text) !== at)
+  return texts.find((text, index) => texts.indexOf(text) !== index)
 }

@@ -31,7 +31,7 @@ export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches
   ]
   const loaded = [
     ...[...state.offsets.entries()].map(
-      (one) => `offset ${one.group} ${one.topic}-${one.partition} ${one.committed.value.offset}`,
+      (commit) => `offset ${commit.group} ${commit.topic}-${commit.partition} ${commit.committed.value.offset}`,
     ),
     ...[...state.pendingOffsets()].map(({ group, topic, partition }) => `open offset ${group} ${topic}-${partition}`),
     ...describeClassicGroup(state.classic),

@@ -46,7 +46,9 @@ export class DamagedReplicas {
 
   /** The reason why this replica may lack committed records now, or null. */
   excuseOf(node: NodeProcess, partition: string): Excuse | null {
-    const damage = this.#all.find((one) => one.node === node && (one.partition ?? partition) === partition)
+    const damage = this.#all.find(
+      (candidate) => candidate.node === node && (candidate.partition ?? partition) === partition,
+    )
     return damage !== undefined && (damage.epoch === this.#epochOf(node) || damage.isHidden(partition))
       ? damage.excuse
       : null

@@ -158,8 +158,8 @@ export class ReplicaChecks {
    * may have reached another topic with this name.
    */
   #learnCommitted(): void {
-    const learn = (at: PartitionRef, end: number): void =>
-      void this.#committed.set(keyOf(at), Math.max(end, this.#committed.get(keyOf(at)) ?? 0))
+    const learn = (partition: PartitionRef, end: number): void =>
+      void this.#committed.set(keyOf(partition), Math.max(end, this.#committed.get(keyOf(partition)) ?? 0))
     const { ops } = this.#history
     const candidates = [...this.#pendingOps, ...ops.slice(this.#nextOpIndex)]
     this.#nextOpIndex = ops.length

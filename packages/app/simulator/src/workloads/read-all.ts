@@ -39,57 +39,59 @@ export async function readAll(
 async function fetchOffset(
   client: Client,
   offsets: OffsetsClient,
-  at: PartitionRef,
+  partition: PartitionRef,
   target: OffsetsOp['offsetSpec'],
 ): Promise<number> {
   let op: Op<OffsetsOp>
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    op = await offsets.listOffsets(at, target)
+    op = await offsets.listOffsets(partition, target)
     if (op.outcome === 'ok') return op.offset
     await client.pause(200)
   }
-  throw new NoProgressError(`${at.topic}-${at.partition} does not return its ${target} offset: ${op!.error}`)
+  throw new NoProgressError(
+    `${partition.topic}-${partition.partition} does not return its ${target} offset: ${op!.error}`,
+  )
 }
 
 /** Resolves when the coordinator has responded. Throws NoProgressError. */
 export async function readCommitted(
   client: Client,
   offsets: OffsetsClient,
-  at: PartitionRef,
+  partition: PartitionRef,
   group: string,
 ): Promise<void> {
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    if ((await offsets.committed(at, group)).outcome === 'ok') return
+    if ((await offsets.committed(partition, group)).outcome === 'ok') return
     await client.pause(200)
   }
-  throw new NoProgressError(`group ${group} does not return its offset for ${at.topic}-${at.partition}`)
+  throw new NoProgressError(`group ${group} does not return its offset for ${partition.topic}-${partition.partition}`)
 }
 
 async function readPartition(
   client: Client,
   history: History,
   offsets: OffsetsClient,
-  at: PartitionRef,
+  partition: PartitionRef,
   start: number,
   end: number,
 ): Promise<void> {
   const consumer = new Consumer(client, history, FULL_FETCH_VERSIONS)
-  consumer.seek(at, start)
-  for (let idle = 0; consumer.position(at)! < end; ) {
-    const before = consumer.position(at)!
+  consumer.seek(partition, start)
+  for (let idle = 0; consumer.position(partition)! < end; ) {
+    const before = consumer.position(partition)!
     const [read] = await consumer.fetch({
       maxWaitMs: 100,
       maxBytes: READ_BYTES,
       partitionMaxBytes: READ_BYTES,
       final: true,
     })
-    idle = consumer.position(at)! > before ? 0 : idle + 1
+    idle = consumer.position(partition)! > before ? 0 : idle + 1
     if (idle > 0) await client.pause(100)
     // Stop here so that this does not loop for ever. The checkers report the missing records.
     if (idle === MAX_ATTEMPTS) return
     if (read?.error !== 'OFFSET_OUT_OF_RANGE') continue
-    const later = await fetchOffset(client, offsets, at, 'earliest')
+    const later = await fetchOffset(client, offsets, partition, 'earliest')
     if (later <= before) return
-    consumer.seek(at, later)
+    consumer.seek(partition, later)
   }
 }

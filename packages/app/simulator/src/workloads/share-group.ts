@@ -64,9 +64,9 @@ export class ShareGroup implements ExtraLoad {
     const deadline = clock.monotonic() + WORK_LIMIT_MS
     const isOver = (): boolean => unfinished(this.#history, op).length === 0 || clock.monotonic() >= deadline
     await Promise.all(
-      this.#partitions.map(async (at) => {
-        const client = new Client(this.#world, `last-worker-${at.partition}`, LONG_TIMEOUT_MS)
-        const worker = new ShareWorker(client, this.#history, GROUP, at, this.#assigned)
+      this.#partitions.map(async (partition) => {
+        const client = new Client(this.#world, `last-worker-${partition.partition}`, LONG_TIMEOUT_MS)
+        const worker = new ShareWorker(client, this.#history, GROUP, partition, this.#assigned)
         while (!isOver()) {
           await worker.heartbeat()
           const deliveries = await worker.fetch()

@@ -38,8 +38,8 @@ export class Topics {
     return topicNumber(topic) % RETENTION_EVERY === RETENTION_EVERY - 1
   }
 
-  isBeingDeleted(at: PartitionRef): boolean {
-    return this.all.some(({ topicId, isDeleting }) => isDeleting && topicId === at.topicId)
+  isBeingDeleted(partition: PartitionRef): boolean {
+    return this.all.some(({ topicId, isDeleting }) => isDeleting && topicId === partition.topicId)
   }
 
   /** A partition of any topic that nobody deletes. */

@@ -96,7 +96,7 @@ export class Transactions implements ExtraLoad {
     )
     let producer = this.#producer(kafka, name, random)
     for (let number = 1; !this.#isFinished; number++) {
-      const partitions = Array.from({ length: PARTITIONS }, (_, at) => at).filter(() => random.chance(0.6))
+      const partitions = Array.from({ length: PARTITIONS }, (_, index) => index).filter(() => random.chance(0.6))
       const op = this.#history.begin<TransactionOp>(name, { kind: 'transaction', number, partitions, commits: false })
       let transaction: Transaction | null = null
       try {

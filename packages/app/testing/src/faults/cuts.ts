@@ -14,10 +14,10 @@ export interface Cut {
 
 export interface TestNetwork {
   /**
-   * Stops all traffic between `one` and `other`, in both directions. Without `other`, cuts `one` off from everything.
+   * Stops all traffic between `left` and `right`, in both directions. Without `right`, cuts `left` off from everything.
    * Throws RangeError if the cluster has no such link.
    */
-  cut(one: Endpoint, other?: Endpoint): Cut
+  cut(left: Endpoint, right?: Endpoint): Cut
   /** Heals all cuts. */
   heal(): void
 }
@@ -47,7 +47,7 @@ export class Cuts implements TestNetwork {
 
   constructor(options: CutsOptions) {
     this.#options = options
-    const ids = Array.from({ length: options.brokers }, (_, at) => at + 1)
+    const ids = Array.from({ length: options.brokers }, (_, index) => index + 1)
     const nodes = ids.map((id): [string, Party] => [hostOf(id), id])
     this.#nodes = new Map(ids.length > 1 ? [...nodes, [CONTROLLER.host, 'controller']] : nodes)
   }
@@ -57,11 +57,11 @@ export class Cuts implements TestNetwork {
     return nodes.some((a) => nodes.some((b) => this.isCut(a, b)))
   }
 
-  cut(one: Endpoint, other?: Endpoint): Cut {
-    this.#check(one, other)
-    const isOther = (party: Party): boolean => (other === undefined ? !covers(one, party) : covers(other, party))
+  cut(left: Endpoint, right?: Endpoint): Cut {
+    this.#check(left, right)
+    const isOther = (party: Party): boolean => (right === undefined ? !covers(left, party) : covers(right, party))
     const separates = (a: Party, b: Party): boolean =>
-      a !== b && ((covers(one, a) && isOther(b)) || (covers(one, b) && isOther(a)))
+      a !== b && ((covers(left, a) && isOther(b)) || (covers(left, b) && isOther(a)))
     const healNodes = this.#options.network.partition((from, to) => {
       const [a, b] = [this.#nodes.get(from), this.#nodes.get(to)]
       return a !== undefined && b !== undefined && separates(a, b)
@@ -118,9 +118,9 @@ export class Cuts implements TestNetwork {
     }
   }
 
-  #check(one: Endpoint, other: Endpoint | undefined): void {
+  #check(left: Endpoint, right: Endpoint | undefined): void {
     const { brokers } = this.#options
-    const given = other === undefined ? [one] : [one, other]
+    const given = right === undefined ? [left] : [left, right]
     const isClient = (endpoint: Endpoint): boolean =>
       endpoint === 'clients' || (typeof endpoint === 'object' && typeof endpoint.clientId === 'string')
     for (const endpoint of given) {
@@ -135,8 +135,8 @@ export class Cuts implements TestNetwork {
     if (brokers === 1 && (given.includes('controller') || (given.length === 2 && clients === 0))) {
       throw new RangeError('this cluster has one node. Start it with `brokers: 3` to cut the network between nodes')
     }
-    if (clients === 2 || (clients === 1 && given.includes('controller')) || (one === other && one !== 'nodes')) {
-      throw new RangeError(`there is no traffic between ${JSON.stringify(one)} and ${JSON.stringify(other)}`)
+    if (clients === 2 || (clients === 1 && given.includes('controller')) || (left === right && left !== 'nodes')) {
+      throw new RangeError(`there is no traffic between ${JSON.stringify(left)} and ${JSON.stringify(right)}`)
     }
   }
 }

@@ -63,8 +63,8 @@ export function errorFrame(
   if (isMetadata) request['topics'] ??= node.metadataImage.topics.names().map((name) => ({ name }))
   const response = errorResponse(apiKey, apiVersion, request, errorCode)
   if (isMetadata) {
-    const brokers = running.map((one) => {
-      return { nodeId: one.id, ...one.node.addresses.get(connection.listenerName), rack: null, unknownTags: null }
+    const brokers = running.map((broker) => {
+      return { nodeId: broker.id, ...broker.node.addresses.get(connection.listenerName), rack: null, unknownTags: null }
     })
     Object.assign(response, { brokers, clusterId: node.clusterId, controllerId: node.nodeId })
   }
@@ -88,7 +88,7 @@ export function errorResponse(apiKey: number, version: number, request: Message,
         message[name] = identityOf(name, requested, message[name])
       } else if (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)) {
         const element = type.element.struct
-        message[name] = elementsOf(requested).map((one) => mirror(element, one))
+        message[name] = elementsOf(requested).map((item) => mirror(element, item))
       }
     }
     return message

@@ -96,7 +96,9 @@ export class RequestFaults implements Faults {
 
   /** The faults for this API and broker, in the order in which the test has planned them. */
   plannedFor(apiKey: number, brokerId: number): PlannedFault[] {
-    return [...this.#planned].filter((one) => one.apiKey === apiKey && (one.options.broker ?? brokerId) === brokerId)
+    return [...this.#planned].filter(
+      (fault) => fault.apiKey === apiKey && (fault.options.broker ?? brokerId) === brokerId,
+    )
   }
 
   hit(fault: PlannedFault): void {

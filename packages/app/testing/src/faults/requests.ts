@@ -24,7 +24,7 @@ export function requestOf({ bytes, apiKey, apiVersion }: Frame): Message | null 
 export function namesTopic(value: unknown, name: string, id: string | undefined): boolean {
   if (typeof value === 'string') return value === name || value === id
   if (typeof value !== 'object' || value === null) return false
-  if (Array.isArray(value)) return value.some((one) => namesTopic(one, name, id))
+  if (Array.isArray(value)) return value.some((item) => namesTopic(item, name, id))
   return Object.entries(value).some(
     ([key, one]) =>
       /topic|^(name|groups|resources|resourceName)$/i.test(key) &&

@@ -279,15 +279,15 @@ export class Cluster {
       ids.map(async (brokerId) => {
         const { results } = await this.#engine.call(type, type.create({ topics: null }), broker(brokerId), options)
         return results.map(
-          (one): LogDirectory => ({
+          (result): LogDirectory => ({
             brokerId,
-            path: one.logDir,
-            error: one.errorCode === ErrorCode.NONE ? null : brokerError(one.errorCode, null).code,
-            totalBytes: one.totalBytes < 0 ? null : one.totalBytes,
-            usableBytes: one.usableBytes < 0 ? null : one.usableBytes,
-            isCordoned: one.isCordoned,
-            ...(decodeDiskSpeed(one.unknownTags)?.isSlow === true && { isSlow: true }),
-            replicas: one.topics.flatMap(({ name: topic, partitions }) =>
+            path: result.logDir,
+            error: result.errorCode === ErrorCode.NONE ? null : brokerError(result.errorCode, null).code,
+            totalBytes: result.totalBytes < 0 ? null : result.totalBytes,
+            usableBytes: result.usableBytes < 0 ? null : result.usableBytes,
+            isCordoned: result.isCordoned,
+            ...(decodeDiskSpeed(result.unknownTags)?.isSlow === true && { isSlow: true }),
+            replicas: result.topics.flatMap(({ name: topic, partitions }) =>
               partitions.map(
                 ({
                   partitionIndex: partition,
@@ -345,22 +345,22 @@ export async function describeQuorum(
     errorOf: (found) => found.errorCode || (found.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE),
   })
   const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = response.topics[0]!.partitions[0]!
-  const replica = (one: (typeof observers)[number], isVoter: boolean): QuorumReplica => ({
-    nodeId: one.replicaId,
-    directoryId: one.replicaDirectoryId,
-    endpoints: (isVoter ? (response.nodes.find(({ nodeId }) => nodeId === one.replicaId)?.listeners ?? []) : []).map(
+  const replica = (state: (typeof observers)[number], isVoter: boolean): QuorumReplica => ({
+    nodeId: state.replicaId,
+    directoryId: state.replicaDirectoryId,
+    endpoints: (isVoter ? (response.nodes.find(({ nodeId }) => nodeId === state.replicaId)?.listeners ?? []) : []).map(
       ({ name, host, port }) => ({ name, host, port }),
     ),
-    endOffset: one.logEndOffset,
-    lastFetch: one.lastFetchTimestamp < 0 ? null : one.lastFetchTimestamp,
-    lastCaughtUp: one.lastCaughtUpTimestamp < 0 ? null : one.lastCaughtUpTimestamp,
+    endOffset: state.logEndOffset,
+    lastFetch: state.lastFetchTimestamp < 0 ? null : state.lastFetchTimestamp,
+    lastCaughtUp: state.lastCaughtUpTimestamp < 0 ? null : state.lastCaughtUpTimestamp,
   })
   return {
     leaderId,
     leaderEpoch,
     highWatermark,
-    voters: currentVoters.map((one) => replica(one, true)),
-    observers: observers.map((one) => replica(one, false)),
+    voters: currentVoters.map((voter) => replica(voter, true)),
+    observers: observers.map((observer) => replica(observer, false)),
   }
 }
 

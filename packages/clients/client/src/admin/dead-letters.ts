@@ -140,7 +140,11 @@ export class DeadLetters {
     checkOptions('`deadLetters.markRedriven`', options, CALL_OPTIONS)
     const ledger = await this.#ledgerOf(topic, options)
     const present = await new Offsets(this.#engine).ranges(topic, options)
-    if (!present.some((one) => one.partition === partition && one.from <= offset && offset < one.to)) {
+    if (
+      !present.some(
+        (candidate) => candidate.partition === partition && candidate.from <= offset && offset < candidate.to,
+      )
+    ) {
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `record ${partition}:${offset} not found in topic "${topic}"`, {
         topic,
       })

@@ -195,7 +195,9 @@ async function partitionCounts(
 
 /** A task reads the same partition number of all source topics. Some of these topics may have fewer partitions. */
 function streamsGroup(group: StreamsGroup, counts: ReadonlyMap<string, number>): GroupDescription {
-  const sources = new Map((group.topology?.subtopologies ?? []).map((one) => [one.subtopologyId, sourcesOf(one)]))
+  const sources = new Map(
+    (group.topology?.subtopologies ?? []).map((subtopology) => [subtopology.subtopologyId, sourcesOf(subtopology)]),
+  )
   return {
     groupId: group.groupId,
     type: 'streams',

@@ -138,9 +138,9 @@ export class Groups {
       this.#offsets.list(partitions, 'end', options),
       'to' in target ? this.#offsets.list(partitions, target.to, options) : null,
     ])
-    const current = new Map(committed.map((one) => [partitionName(one), one.offset]))
-    return partitions.map((one, index) => {
-      const before = current.get(partitionName(one)) ?? null
+    const current = new Map(committed.map((commit) => [partitionName(commit), commit.offset]))
+    return partitions.map((partition, index) => {
+      const before = current.get(partitionName(partition)) ?? null
       const start = starts[index]!.offset
       const end = ends[index]!.offset
       const requested =
@@ -149,7 +149,7 @@ export class Groups {
           : 'shift' in target
             ? (before ?? start) + target.shift
             : found![index]!.offset
-      return { ...one, before, offset: Math.min(Math.max(requested, start), end) }
+      return { ...partition, before, offset: Math.min(Math.max(requested, start), end) }
     })
   }
 

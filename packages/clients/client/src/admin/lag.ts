@@ -65,7 +65,7 @@ export async function groupLag(
     ? await shareOffsets(engine, groupId, options)
     : await committedOffsets(engine, groupId, options)
   const rows = new Map<string, GroupPartition>(
-    committed.map((one) => [partitionName(one), { ...one, committed: one, member: null }]),
+    committed.map((commit) => [partitionName(commit), { ...commit, committed: commit, member: null }]),
   )
   for (const member of group.members) {
     for (const { topic, partition } of member.assignment) {
@@ -83,8 +83,8 @@ export async function groupLag(
     partial(offsets.list(sorted, 'start', options)),
     partial(offsets.list(sorted, 'end', { ...options, isolation: 'committed' })),
   ])
-  const startOf = new Map(starts.succeeded.map((one) => [partitionName(one), one.offset]))
-  const endOf = new Map(ends.succeeded.map((one) => [partitionName(one), one.offset]))
+  const startOf = new Map(starts.succeeded.map((start) => [partitionName(start), start.offset]))
+  const endOf = new Map(ends.succeeded.map((end) => [partitionName(end), end.offset]))
   const outcomes = new Outcomes<PartitionLag>()
   const lags = await Promise.all(
     sorted.map(async (row) => {
@@ -152,13 +152,15 @@ async function timestampAt(
 }
 
 /** Allocates no record or header objects, because a small compressed batch can hold millions. */
-function findTimestamp(bytes: Buffer, at: number, offset: number): number | null {
-  if (batchMagic(bytes, at) < 2) {
-    return readRecords(bytes, at, BATCH_LIMITS).records?.find((record) => record.offset >= offset)?.timestamp ?? null
+function findTimestamp(bytes: Buffer, position: number, offset: number): number | null {
+  if (batchMagic(bytes, position) < 2) {
+    return (
+      readRecords(bytes, position, BATCH_LIMITS).records?.find((record) => record.offset >= offset)?.timestamp ?? null
+    )
   }
   const cursor = new RecordCursor()
-  if (!cursor.open(bytes, at, BATCH_LIMITS)) {
-    return cursor.tooLarge && !isLogAppendTime(bytes, at) ? batchBaseTimestamp(bytes, at) : null
+  if (!cursor.open(bytes, position, BATCH_LIMITS)) {
+    return cursor.tooLarge && !isLogAppendTime(bytes, position) ? batchBaseTimestamp(bytes, position) : null
   }
   while (cursor.next()) {
     if (cursor.offset >= offset) return cursor.timestamp

@@ -162,7 +162,7 @@ export class Offsets {
       },
       partitionResponses: (response: { topics: readonly { name: string; partitions: readonly FoundOffset[] }[] }) =>
         response.topics.flatMap(({ name, partitions: list }) =>
-          list.map((one) => ({ topic: name, partition: one.partitionIndex, partitionResponse: one })),
+          list.map((entry) => ({ topic: name, partition: entry.partitionIndex, partitionResponse: entry })),
         ),
     }
     return await callLeaders(this.#engine, ListOffsetsRequestType, partitions, request, call)

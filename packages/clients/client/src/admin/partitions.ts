@@ -13,12 +13,12 @@ export async function partitionsOf(
   options: AdminCallOptions = {},
 ): Promise<TopicPartition[]> {
   const chosen = toArray(selection)
-  const names = new Set(chosen.filter((one): one is string => typeof one === 'string'))
+  const names = new Set(chosen.filter((selector): selector is string => typeof selector === 'string'))
   const infos = await engine.currentTopics([...names], options)
   const counts = new Map(infos.map(({ name, partitions }) => [name, partitions.length]))
-  return chosen.flatMap((one) => {
-    if (typeof one !== 'string') return [{ topic: one.topic, partition: one.partition }]
-    return Array.from({ length: counts.get(one)! }, (_, partition) => ({ topic: one, partition }))
+  return chosen.flatMap((selector) => {
+    if (typeof selector !== 'string') return [{ topic: selector.topic, partition: selector.partition }]
+    return Array.from({ length: counts.get(selector)! }, (_, partition) => ({ topic: selector, partition }))
   })
 }
 

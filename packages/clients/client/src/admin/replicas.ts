@@ -150,8 +150,8 @@ export class Replicas {
 function addPartitionResult(
   outcomes: Outcomes<TopicPartition>,
   request: string,
-  at: TopicPartition,
+  partition: TopicPartition,
   result: { readonly errorCode: number; readonly errorMessage?: string | null },
 ): void {
-  outcomes.take(partitionName(at), result, { request, ...at }, () => at)
+  outcomes.take(partitionName(partition), result, { request, ...partition }, () => partition)
 }

@@ -102,7 +102,7 @@ export async function deleteShareOffsets(
   selection: readonly (string | TopicPartition)[],
   options: AdminCallOptions,
 ): Promise<TopicPartition[]> {
-  const names = selection.filter((one) => typeof one === 'string')
+  const names = selection.filter((selector) => typeof selector === 'string')
   if (names.length < selection.length) {
     const message = `"${groupId}" is a share group, whose offsets can be deleted only for whole topics. Specify a topic without a partition.`
     throw new KafkaError('INVALID_ARGUMENT', message)

@@ -232,7 +232,7 @@ export class Topics {
           }),
         partitionResponses: (response) =>
           response.topics.flatMap(({ name, partitions: list }) =>
-            list.map((one) => ({ topic: name, partition: one.partitionIndex, partitionResponse: one })),
+            list.map((entry) => ({ topic: name, partition: entry.partitionIndex, partitionResponse: entry })),
           ),
       },
       options,

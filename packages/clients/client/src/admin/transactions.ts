@@ -136,7 +136,7 @@ export class Transactions {
         }),
       partitionResponses: ({ topics }: DescribeProducersResponse) =>
         topics.flatMap(({ name, partitions: list }) =>
-          list.map((one) => ({ topic: name, partition: one.partitionIndex, partitionResponse: one })),
+          list.map((entry) => ({ topic: name, partition: entry.partitionIndex, partitionResponse: entry })),
         ),
     }
     const results = await callLeaders(this.#engine, DescribeProducersRequestType, partitions, request, options)

@@ -214,8 +214,8 @@ export class BatchReader {
   }
 
   /** Decodes a whole legacy message set (before Kafka 0.11). */
-  #readLegacyBatch(bytes: Buffer, at: number, records: ConsumerRecord[]): void {
-    const result = readRecords(bytes, at)
+  #readLegacyBatch(bytes: Buffer, position: number, records: ConsumerRecord[]): void {
+    const result = readRecords(bytes, position)
     this.error = result.error
     for (const { key, value } of result.records ?? []) {
       this.#listBytes += OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
@@ -223,7 +223,7 @@ export class BatchReader {
     for (const record of result.records ?? []) {
       if (record.offset >= this.position) records.push(this.#toLegacyRecord(record))
     }
-    this.position = Math.max(this.position, lastOffsetOf(bytes, at) + 1)
+    this.position = Math.max(this.position, lastOffsetOf(bytes, position) + 1)
   }
 
   #toLegacyRecord({ offset, timestamp, key, value }: BatchRecord): ConsumerRecord {
@@ -232,8 +232,8 @@ export class BatchReader {
   }
 
   /** False for transaction markers and, with `read_committed`, for aborted batches. */
-  #isVisible(bytes: Buffer, at: number): boolean {
-    return this.#aborted?.isAborted(bytes, at) !== true && !isControlBatch(bytes, at)
+  #isVisible(bytes: Buffer, position: number): boolean {
+    return this.#aborted?.isAborted(bytes, position) !== true && !isControlBatch(bytes, position)
   }
 }
 

@@ -265,12 +265,12 @@ export class Fetcher {
     this.wake()
   }
 
-  #reviewAllAt(at: number): void {
-    if (at >= this.#timerAt || this.#closed) return
+  #reviewAllAt(dueMs: number): void {
+    if (dueMs >= this.#timerAt || this.#closed) return
     const { clock } = this.#engine.world
     this.#timer?.cancel()
-    this.#timerAt = at
-    this.#timer = clock.schedule(Math.max(0, at - clock.monotonic()), () => {
+    this.#timerAt = dueMs
+    this.#timer = clock.schedule(Math.max(0, dueMs - clock.monotonic()), () => {
       this.#timerAt = Infinity
       this.#reviewAll()
     })

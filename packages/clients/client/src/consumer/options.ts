@@ -126,8 +126,10 @@ export function resetOf({ autoOffsetReset }: FetchSettings, topic: string): Offs
 export type Subscription = string | RegExp | Topic<unknown, unknown>
 
 export function includesTopic(subscriptions: readonly Subscription[], topic: string): boolean {
-  return subscriptions.some((one) =>
-    one instanceof RegExp ? topic.search(one) >= 0 : topic === (typeof one === 'string' ? one : one.name),
+  return subscriptions.some((subscription) =>
+    subscription instanceof RegExp
+      ? topic.search(subscription) >= 0
+      : topic === (typeof subscription === 'string' ? subscription : subscription.name),
   )
 }
 

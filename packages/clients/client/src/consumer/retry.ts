@@ -146,7 +146,7 @@ export class RetryPolicy {
    */
   validateUntyped(raw: ConsumerRecord): KafkaError | null {
     if (!this.owns(raw.topic) || this.subscription.length === 0) return null
-    if (this.subscription.some((one) => typeof one === 'string' || one instanceof RegExp)) return null
+    if (this.subscription.some((topic) => typeof topic === 'string' || topic instanceof RegExp)) return null
     const { topic } = this.original(raw)
     const message =
       `a record in "${raw.topic}" comes from the topic "${topic}", for which this consumer has no serde. ` +

@@ -26,10 +26,10 @@ export async function resolveOffsets(
   const atEnd = requested.filter((_, i) => isFound(found[i]!) && found[i].offset < 0)
   const ends = await listOffsets(
     engine,
-    atEnd.map((one) => ({ ...one, timestamp: LATEST })),
+    atEnd.map((partition) => ({ ...partition, timestamp: LATEST })),
     settings.isolationLevel,
   )
-  const endOf = new Map(atEnd.map((one, i) => [one, ends[i]!]))
+  const endOf = new Map(atEnd.map((partition, i) => [partition, ends[i]!]))
   const failed: AssignedPartition[] = []
   for (const [i, one] of requested.entries()) {
     const result = endOf.get(one) ?? found[i]!

@@ -67,7 +67,8 @@ export function failureOf(headers: readonly Header[]): Failure {
   }
   const group = text(HEADER.group, MAX_NAME_BYTES)
   for (const { topic, reasons } of HEADER_CONVENTIONS) {
-    const reason = reasons.map((name) => text(name, MAX_REASON_BYTES)).find((one) => one !== null && one !== '') ?? null
+    const reason =
+      reasons.map((name) => text(name, MAX_REASON_BYTES)).find((value) => value !== null && value !== '') ?? null
     const origin = text(topic, MAX_NAME_BYTES)
     if (origin !== null || reason !== null) return { group, origin, reason }
   }

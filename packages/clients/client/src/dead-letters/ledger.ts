@@ -219,7 +219,8 @@ export class Ledger {
 }
 
 function isSpanList(json: unknown): json is Span[] {
-  const isSpan = (one: unknown): boolean => Array.isArray(one) && one.length === 2 && one.every(Number.isSafeInteger)
+  const isSpan = (span: unknown): boolean =>
+    Array.isArray(span) && span.length === 2 && span.every(Number.isSafeInteger)
   return Array.isArray(json) && json.length > 0 && json.every(isSpan)
 }
 

@@ -32,8 +32,6 @@ export async function* readDeadLetters(
 }
 
 function toDeadLetter({ partition, offset, timestamp, key, value, headers: byName }: ConsumerRecord): DeadLetter {
-  const headers = Object.entries(byName).flatMap(([name, all]) =>
-    [all].flat().map((one) => ({ key: name, value: one })),
-  )
+  const headers = Object.entries(byName).flatMap(([name, all]) => [all].flat().map((value) => ({ key: name, value })))
   return { partition, offset, timestamp, ...failureOf(headers), key, value, headers }
 }

@@ -431,7 +431,7 @@ export class Engine {
     const failure = toKafkaError(error, { request, address, ...topicOf(to) })
     const advertised = channel !== null && this.metadata.brokers.size > 0 && channel.lastError === error
     if (!advertised || !(failure instanceof KafkaError) || error instanceof UnsupportedRequestError) return failure
-    if (this.#bootstrap.some((one) => formatAddress(one) === address)) return failure
+    if (this.#bootstrap.some((seed) => formatAddress(seed) === address)) return failure
     const message =
       `${failure.message} The cluster is reachable, but advertises this address for its broker. If the address is wrong for ` +
       'this machine, change `advertised.listeners` of the broker.'

@@ -185,7 +185,9 @@ export class Metadata {
     const lastKnown = info ?? (before?.id === ZERO_UUID ? null : before)
     this.#topics.set(name, { info, lastKnown, replaced, errorCode, lastUsedCycle })
     if (info === null) return true
-    return topic.partitions.every((one) => one.leaderEpoch >= (info.partitions[one.partitionIndex]?.leaderEpoch ?? -1))
+    return topic.partitions.every(
+      (partition) => partition.leaderEpoch >= (info.partitions[partition.partitionIndex]?.leaderEpoch ?? -1),
+    )
   }
 
   #indexById(name: string, old: TopicInfo | null, info: TopicInfo | null): void {

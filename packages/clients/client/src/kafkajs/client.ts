@@ -244,7 +244,7 @@ async function resolveBrokers(brokers: BrokersFunction): Promise<readonly string
 function validateBrokers(brokers: readonly string[] | undefined): readonly string[] {
   if (!Array.isArray(brokers)) throw new KafkaJSNonRetriableError('Failed to connect: brokers should not be null')
   if (brokers.length === 0) throw new KafkaJSNonRetriableError('Failed to connect: brokers array is empty')
-  const index = brokers.findIndex((one) => typeof one !== 'string' || one === '')
+  const index = brokers.findIndex((broker) => typeof broker !== 'string' || broker === '')
   if (index < 0) return brokers as readonly string[]
   throw new KafkaJSNonRetriableError(
     `Failed to connect: broker at index ${index} is invalid "${typeof brokers[index]}"`,

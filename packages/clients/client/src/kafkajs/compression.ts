@@ -90,7 +90,7 @@ export async function withCustomDecompression(response: FetchResponse): Promise<
 const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024
 
 function customCodecOf(batch: Buffer): Codec | null {
-  const id = batchMagic(batch, 0) < 2 ? undefined : CODEC_IDS.find((one) => one === batchCodec(batch, 0))
+  const id = batchMagic(batch, 0) < 2 ? undefined : CODEC_IDS.find((codecId) => codecId === batchCodec(batch, 0))
   return id === undefined || CompressionCodecs[id] === BUILT_IN_CODECS[id] ? null : (CompressionCodecs[id]() as Codec)
 }
 

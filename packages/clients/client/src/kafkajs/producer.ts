@@ -246,10 +246,12 @@ class ProducerPool {
       const stored = await this.#sendTopic(engine, topicMessages[0]!, target, codec)
       return acks === 0 ? [] : byPartition(stored)
     }
-    const settled = await Promise.allSettled(topicMessages.map((one) => this.#sendTopic(engine, one, target, codec)))
-    const failed = settled.find((one) => one.status === 'rejected')
+    const settled = await Promise.allSettled(
+      topicMessages.map((batch) => this.#sendTopic(engine, batch, target, codec)),
+    )
+    const failed = settled.find((result) => result.status === 'rejected')
     if (failed !== undefined) throw failed.reason
-    const stored = settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+    const stored = settled.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
     return acks === 0 ? [] : byPartition(stored)
   }
 

@@ -22,7 +22,7 @@ const TEST_DEFAULTS = { maxRetryTime: 1000, initialRetryTime: 50, factor: 0.02, 
 
 /** Later options override earlier ones. */
 export function retryOf(...options: readonly (RetryOptions | undefined)[]): Retry {
-  const chosen = options.reduce<RetryOptions>((all, one) => ({ ...all, ...one }), {})
+  const chosen = options.reduce<RetryOptions>((all, option) => ({ ...all, ...option }), {})
   const defaults = environment('NODE_ENV') === 'test' ? TEST_DEFAULTS : DEFAULTS
   const valueOf = (name: keyof typeof DEFAULTS): number => numberOf(`retry.${name}`, chosen[name]) ?? defaults[name]
   return {

@@ -8,7 +8,7 @@ export async function placedPartitions({ topics, cluster, replicas }: Admin): Pr
     cluster.logDirectories(),
     replicas.reassignments(),
   ])
-  const moves = new Map(moving.map((one) => [nameOf(one), one]))
+  const moves = new Map(moving.map((move) => [nameOf(move), move]))
   const sizes = new Map<string, number>()
   for (const replica of directories.flatMap((directory) => directory.replicas)) {
     sizes.set(nameOf(replica), Math.max(replica.bytes, sizes.get(nameOf(replica)) ?? 0))

@@ -90,7 +90,7 @@ class Plan {
     return this.entries.filter(
       (entry) =>
         entry.target.length !== entry.replicas.length ||
-        entry.target.some((id, at) => id !== entry.replicas[at]) ||
+        entry.target.some((id, index) => id !== entry.replicas[index]) ||
         alsoInclude(entry),
     )
   }
@@ -139,8 +139,8 @@ class Plan {
         if (heavier.entries.size - lighter.entries.size < 2) break
         const ideal = Math.max(0, (heavier.bytes - lighter.bytes) / 2)
         const entry = closest(
-          [...heavier.entries].filter((one) => this.#canMove(one, heavier.id, lighter.id)),
-          (one) => one.bytes,
+          [...heavier.entries].filter((entry) => this.#canMove(entry, heavier.id, lighter.id)),
+          (partition) => partition.bytes,
           ideal,
         )
         if (entry === null) continue
@@ -168,12 +168,12 @@ class Plan {
   #exchange(heavier: BrokerLoad, lighter: BrokerLoad, tolerance: number): boolean {
     const gap = heavier.bytes - lighter.bytes
     const small = [...lighter.entries]
-      .filter((one) => this.#canMove(one, lighter.id, heavier.id))
+      .filter((entry) => this.#canMove(entry, lighter.id, heavier.id))
       .sort((a, b) => a.bytes - b.bytes)
       .slice(0, 100)
     const pairs = [...heavier.entries]
-      .filter((one) => one.bytes > tolerance / 2 && this.#canMove(one, heavier.id, lighter.id))
-      .flatMap((large) => small.map((one) => ({ large, small: one, bytes: large.bytes - one.bytes })))
+      .filter((entry) => entry.bytes > tolerance / 2 && this.#canMove(entry, heavier.id, lighter.id))
+      .flatMap((large) => small.map((partition) => ({ large, small: partition, bytes: large.bytes - partition.bytes })))
       .filter(({ bytes }) => bytes > 0 && bytes < gap)
     const best = closest(pairs, (pair) => pair.bytes, gap / 2)
     if (best === null) return false
@@ -261,7 +261,7 @@ function pathTo(
   return path
 }
 
-function closest<T>(all: readonly T[], valueOf: (one: T) => number, ideal: number): T | null {
+function closest<T>(all: readonly T[], valueOf: (item: T) => number, ideal: number): T | null {
   let best: T | null = null
   for (const one of all) {
     if (best === null || Math.abs(valueOf(one) - ideal) < Math.abs(valueOf(best) - ideal)) best = one

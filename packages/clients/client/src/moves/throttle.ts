@@ -57,7 +57,7 @@ async function removeFrom(admin: Admin, resources: readonly ConfigResource[]): P
   let isRemoved = false
   for (const { type, name, entries } of succeeded) {
     const dynamicSource = type === 'topic' ? 'topic' : name === '' ? 'dynamic-default-broker' : 'dynamic-broker'
-    const reset = entries.filter(({ source }) => source === dynamicSource).map((one) => one.name)
+    const reset = entries.filter(({ source }) => source === dynamicSource).map((entry) => entry.name)
     if (reset.length === 0) continue
     await admin.configs.change({ type, name }, { reset })
     isRemoved = true

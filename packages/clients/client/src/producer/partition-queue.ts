@@ -155,7 +155,7 @@ export class PartitionQueue {
 
   /** Removes all batches that are not in flight, and fails their records. */
   discard(error: Error): void {
-    for (const batch of this.batches.filter((one) => !one.inFlight)) this.failBatch(batch, error)
+    for (const batch of this.batches.filter((batch) => !batch.inFlight)) this.failBatch(batch, error)
   }
 
   #handleError(batch: Batch, errorCode: number, error: Error): Error | null {

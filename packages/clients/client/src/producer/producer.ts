@@ -360,7 +360,7 @@ function encode<K, V>(
     part,
     registry,
     encryption,
-    addHeader: (name, one) => void headers.push(header(name, one)),
+    addHeader: (name, headerValue) => void headers.push(header(name, headerValue)),
   })
   if (isEncoded(result)) return result
   const check = (bytes: unknown): Encoded | null => {
@@ -391,6 +391,6 @@ function header(name: string, value: unknown): HeaderList[number] {
 
 function headersOf(headers: NonNullable<ProducerRecord['headers']>): HeaderList {
   return Object.entries(headers).flatMap(([name, value]) =>
-    Array.isArray(value) ? value.map((one) => header(name, one)) : [header(name, value)],
+    Array.isArray(value) ? value.map((headerValue) => header(name, headerValue)) : [header(name, value)],
   )
 }

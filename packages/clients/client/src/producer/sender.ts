@@ -424,12 +424,12 @@ export class Sender {
     queue.notBefore = world.clock.monotonic() + (delayMs ?? 0)
   }
 
-  #wakeAt(at: number): void {
-    if (at >= this.#timerAt) return
+  #wakeAt(dueMs: number): void {
+    if (dueMs >= this.#timerAt) return
     const { clock } = this.#engine.world
     this.#timer?.cancel()
-    this.#timerAt = at
-    this.#timer = clock.schedule(at - clock.monotonic(), () => {
+    this.#timerAt = dueMs
+    this.#timer = clock.schedule(dueMs - clock.monotonic(), () => {
       this.#timerAt = Infinity
       this.#run()
     })

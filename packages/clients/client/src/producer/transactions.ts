@@ -136,7 +136,7 @@ export class Transactions {
     await this.#engine.call(TxnOffsetCommitRequestType, commit, groupCoordinator(groupId), {
       maxVersion: this.#isTransactionV2 ? TXN_V2_MAX_COMMIT_VERSION : TXN_V1_MAX_COMMIT_VERSION,
       errorOf: ({ topics: results }) =>
-        firstError(results.flatMap((topic) => topic.partitions.map((one) => one.errorCode))),
+        firstError(results.flatMap((topic) => topic.partitions.map((partition) => partition.errorCode))),
     })
   }
 
@@ -242,7 +242,7 @@ export class Transactions {
       await this.#engine.call(AddPartitionsToTxnRequestType, request, transactionCoordinator(transactionalId), {
         maxVersion: MAX_ADD_PARTITIONS_VERSION,
         errorOf: ({ resultsByTopicV3AndBelow: results }) =>
-          firstError(results.flatMap((topic) => topic.resultsByPartition.map((one) => one.partitionErrorCode))),
+          firstError(results.flatMap((topic) => topic.resultsByPartition.map((result) => result.partitionErrorCode))),
       })
       for (const queue of queues) this.#addedPartitions.add(queue)
     } catch (error) {

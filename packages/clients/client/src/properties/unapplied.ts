@@ -30,7 +30,7 @@ const NOT_APPLIED = [
 
 /** Returns a warning about the known properties that are not applied, or null. Throws for any other property. */
 export function checkUnapplied(properties: ReadonlyMap<string, string>): string | null {
-  const matches = (patterns: readonly RegExp[], name: string): boolean => patterns.some((one) => one.test(name))
+  const matches = (patterns: readonly RegExp[], name: string): boolean => patterns.some((pattern) => pattern.test(name))
   // Producers already wait for all in-sync replicas by default.
   const isDefault = (name: string): boolean => name === 'acks' && /^(all|-1)$/.test(properties.get(name)!.trim())
   const names = [...properties.keys()].filter((name) => !matches(HARMLESS, name) && !isDefault(name))

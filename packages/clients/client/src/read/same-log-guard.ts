@@ -34,10 +34,10 @@ export class SameLogGuard {
   }
 
   /** Stops the read and returns false if the consumer has moved back. */
-  checkPosition(at: TopicPartition, position: number): boolean {
-    const rejected = this.#rejectedOffsets.get(keyOf(at.topic, at.partition))
+  checkPosition(partition: TopicPartition, position: number): boolean {
+    const rejected = this.#rejectedOffsets.get(keyOf(partition.topic, partition.partition))
     if (rejected === undefined || position >= rejected) return true
-    this.onTruncated(at, rejected)
+    this.onTruncated(partition, rejected)
     return false
   }
 

@@ -11,7 +11,9 @@ const DECODING = { batchLimits: SMALL_BATCH_LIMITS, skipsOversized: true } as co
 /** Yields the oldest and the newest committed records of a topic's largest partitions. Throws a KafkaError. */
 export async function* sampleTopic(engine: Engine, topic: string): AsyncGenerator<ConsumerRecord> {
   const offsets = new Offsets(engine)
-  const starts = new Map((await offsets.list(topic, 'start', CALL_OPTIONS)).map((one) => [one.partition, one.offset]))
+  const starts = new Map(
+    (await offsets.list(topic, 'start', CALL_OPTIONS)).map((start) => [start.partition, start.offset]),
+  )
   const ranges = (await offsets.list(topic, 'end', CALL_OPTIONS))
     .map(({ partition, offset }) => ({ topic, partition, from: starts.get(partition) ?? offset, to: offset }))
     .sort((a, b) => b.to - b.from - (a.to - a.from))

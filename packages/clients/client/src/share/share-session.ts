@@ -78,9 +78,9 @@ export class ShareSession {
   read(partitions: readonly SharePartition[]): void {
     const before = this.#desired
     this.#desired = new Map(
-      partitions.map((one) => {
-        const key = keyOf(one)
-        return [key, before.get(key) ?? one]
+      partitions.map((partition) => {
+        const key = keyOf(partition)
+        return [key, before.get(key) ?? partition]
       }),
     )
   }
@@ -137,9 +137,9 @@ export class ShareSession {
       batchSize: maxRecords,
       shareAcquireMode: RECORD_LIMIT_MODE,
       topics: topicsOf([...added, ...acknowledged.keys()], acknowledged),
-      forgottenTopicsData: removed.map((one) => ({
-        topicId: one.topicId,
-        partitions: [one.partition],
+      forgottenTopicsData: removed.map((partition) => ({
+        topicId: partition.topicId,
+        partitions: [partition.partition],
         unknownTags: null,
       })),
     })
@@ -205,8 +205,8 @@ export class ShareSession {
     this.#options.onRecords(acquired)
   }
 
-  #queueAcknowledgement(partition: SharePartition, one: Acknowledgement): void {
-    addToGroup(this.#pendingAcks, partition, one)
+  #queueAcknowledgement(partition: SharePartition, acknowledgement: Acknowledgement): void {
+    addToGroup(this.#pendingAcks, partition, acknowledgement)
   }
 
   #takeAcknowledged(): Map<SharePartition, Acknowledgement[]> {
@@ -227,10 +227,14 @@ export class ShareSession {
     )
     const { responses } = await this.#acknowledge(renewals, { isRenewAck: true })
     const refused = responses.flatMap(({ topicId, partitions }) =>
-      partitions.filter(({ errorCode }) => errorCode !== ErrorCode.NONE).map((one) => ({ topicId, ...one })),
+      partitions
+        .filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
+        .map((partition) => ({ topicId, ...partition })),
     )
     for (const { topicId, partitionIndex, errorMessage } of refused) {
-      const partition = [...due.keys()].find((one) => one.topicId === topicId && one.partition === partitionIndex)
+      const partition = [...due.keys()].find(
+        (candidate) => candidate.topicId === topicId && candidate.partition === partitionIndex,
+      )
       if (partition === undefined) continue
       this.#locks.forget(partition)
       const message =

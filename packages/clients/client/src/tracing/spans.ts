@@ -183,7 +183,9 @@ export class Spans {
     }
     try {
       const stored = await send(
-        records.map((record, at) => (spans[at] ? { ...record, headers: spans[at].inject(record.headers) } : record)),
+        records.map((record, index) =>
+          spans[index] ? { ...record, headers: spans[index].inject(record.headers) } : record,
+        ),
         encryption,
       )
       for (const [at, span] of spans.entries()) {
@@ -211,7 +213,7 @@ export class Spans {
       'messaging.operation.type': operation,
       ...own,
     }
-    const links = linked.flatMap((one) => spanIn(one) ?? []).map((span) => ({ context: span.spanContext() }))
+    const links = linked.flatMap((context) => spanIn(context) ?? []).map((span) => ({ context: span.spanContext() }))
     const kind = operation === 'send' ? SPAN_KIND.producer : SPAN_KIND.consumer
     const span = api.trace.getTracer('ottla').startSpan(`${operation} ${topic}`, { kind, attributes, links }, parent)
     return new OpenSpan(api, span, parent, (error) => this.decrypted.redact(topic, error))

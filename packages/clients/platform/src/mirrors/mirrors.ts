@@ -125,10 +125,10 @@ export class Mirrors {
     checkOptions('`mirrors.describe`', options, CALL_OPTIONS)
     const all = await this.list(options)
     return (
-      all.find((one) => one.name === name) ??
+      all.find((mirror) => mirror.name === name) ??
       noSuchMirror(
         name,
-        all.map((one) => one.name),
+        all.map((mirror) => mirror.name),
       )
     )
   }

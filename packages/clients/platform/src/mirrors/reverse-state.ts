@@ -37,7 +37,7 @@ export async function planGroupRewinds(
   if (removed.length === 0) return []
   const { groups } = old.admin()
   const names = new Set(removed.map(partitionName))
-  const isTruncated = (at: TopicPartition): boolean => names.has(partitionName(at))
+  const isTruncated = (partition: TopicPartition): boolean => names.has(partitionName(partition))
   const rewinds: GroupRewind[] = []
   for (const { groupId, type, state } of await groups.list()) {
     const isShareGroup = type.toLowerCase() === 'share'

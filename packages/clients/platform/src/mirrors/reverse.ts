@@ -108,7 +108,7 @@ export async function beginReverse(
   const [conflict] = plan.acls.conflicts
   if (conflict !== undefined) throw invalid(`${describeAclConflict(conflict)}. Nothing was changed`)
   for (const acl of plan.acls.revoked) await old.acls.delete(acl)
-  const existing = (await new Mirrors(oldKafka).list()).find((one) => one.name === name)
+  const existing = (await new Mirrors(oldKafka).list()).find((mirror) => mirror.name === name)
   // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
   const predecessor = existing?.state === 'stopped' ? await retireMirror(oldKafka, name, plan) : {}
   if (existing?.state !== 'paused' || existing.from !== connection.from) {
@@ -153,8 +153,8 @@ async function extraRecords(old: Admin, topicStates: ReversePlan['topicStates'])
   const names = [...topicStates.keys()]
   if (names.length === 0) return []
   const [starts, ends] = await Promise.all([old.offsets.list(names, 'start'), old.offsets.list(names, 'end')])
-  return ends.flatMap(({ topic, partition, offset: to }, at) => {
-    const from = Math.max(starts[at]!.offset, topicStates.get(topic)!.truncateTo![partition]!)
+  return ends.flatMap(({ topic, partition, offset: to }, index) => {
+    const from = Math.max(starts[index]!.offset, topicStates.get(topic)!.truncateTo![partition]!)
     return from < to ? { topic, partition, from, to } : []
   })
 }

@@ -114,7 +114,7 @@ export function statusOf({ name, link, topicStates, topics, reports, nowMs }: Mi
   const report = reports.ofLink(id)
   const isStopped =
     order === 'stopping' && linkTopicStates.every(({ writableTopicId }) => writableTopicId !== undefined)
-  const contacts = [report, ...partitions].flatMap((one) => one?.lastContactMs ?? [])
+  const contacts = [report, ...partitions].flatMap((status) => status?.lastContactMs ?? [])
   return {
     name,
     ...settings,
@@ -162,5 +162,5 @@ function partitionStatus(
 }
 
 function reduceIfKnown(values: readonly (number | null)[], combine: (a: number, b: number) => number): number | null {
-  return values.reduce<number | null>((all, one) => (all === null || one === null ? null : combine(all, one)), 0)
+  return values.reduce<number | null>((all, value) => (all === null || value === null ? null : combine(all, value)), 0)
 }

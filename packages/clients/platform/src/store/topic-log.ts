@@ -8,7 +8,7 @@ export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions
   readonly apply: (
     key: string,
     value: string | null,
-    at: { readonly offset: number; readonly timestamp: number },
+    position: { readonly offset: number; readonly timestamp: number },
   ) => void
   /**
    * An alternative to `reset` for state that is read without `catchUp`. After a truncation, the old state stays until

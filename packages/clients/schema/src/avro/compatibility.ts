@@ -44,8 +44,8 @@ class Comparison {
   }
 
   #compareWriterUnion(reader: Avro, writer: Union, path: string): Problem[] {
-    return writer.branches.flatMap((branch, at) =>
-      this.compare(reader, branch, reader.kind === 'union' ? `${path}/${at}` : path),
+    return writer.branches.flatMap((branch, index) =>
+      this.compare(reader, branch, reader.kind === 'union' ? `${path}/${index}` : path),
     )
   }
 
@@ -104,14 +104,14 @@ class Comparison {
   #compareRecords(reader: RecordType, writer: RecordType, path: string): Problem[] {
     spend(STEP * writer.fields.length)
     const writtenFields = new Map(writer.fields.map((field) => [field.name, field]))
-    return reader.fields.flatMap((field, at) => {
+    return reader.fields.flatMap((field, index) => {
       const names = [field.name, ...field.aliases]
       spend(STEP * names.length)
-      const written = names.map((name) => writtenFields.get(name)).find((one) => one !== undefined)
-      if (written !== undefined) return this.compare(field.type, written.type, `${path}/fields/${at}/type`)
+      const written = names.map((name) => writtenFields.get(name)).find((field) => field !== undefined)
+      if (written !== undefined) return this.compare(field.type, written.type, `${path}/fields/${index}/type`)
       if (field.default !== undefined) return []
       const message = `the field "${field.name}" is not in the data and has no default`
-      return [problem('READER_FIELD_MISSING_DEFAULT_VALUE', `${path}/fields/${at}`, message)]
+      return [problem('READER_FIELD_MISSING_DEFAULT_VALUE', `${path}/fields/${index}`, message)]
     })
   }
 }

@@ -38,9 +38,9 @@ export class DefaultValidator {
       case 'enum':
         return typeof value === 'string' && type.symbols.includes(value)
       case 'array':
-        return Array.isArray(value) && value.every((one) => this.fits(type.items, one))
+        return Array.isArray(value) && value.every((item) => this.fits(type.items, item))
       case 'map':
-        return isObject(value) && Object.values(value).every((one) => this.fits(type.values, one))
+        return isObject(value) && Object.values(value).every((item) => this.fits(type.values, item))
       case 'union':
         return type.branches.some((branch) => this.fits(branch, value))
       case 'record':
@@ -84,12 +84,12 @@ export function fromDefault(type: Avro, value: unknown): unknown {
       return decimal === null ? bytes : Decimal.fromBytes(bytes, decimal.scale)
     }
     case 'array':
-      return (value as readonly unknown[]).map((one) => fromDefault(type.items, one))
+      return (value as readonly unknown[]).map((item) => fromDefault(type.items, item))
     case 'map':
       return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, fromDefault(type.values, one)]))
     case 'union': {
       const checks = new DefaultValidator()
-      const branch = type.branches.find((one) => checks.fits(one, value))
+      const branch = type.branches.find((candidate) => checks.fits(candidate, value))
       return branch === undefined ? value : wrapUnion(type, branch, fromDefault(branch, value))
     }
     case 'record':

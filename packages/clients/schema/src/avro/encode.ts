@@ -166,7 +166,7 @@ function isExact(type: Avro, value: unknown): boolean {
 
 /** Looks one level deeper than `fits`. */
 function childrenFit(type: Avro, value: unknown): boolean {
-  if (type.kind === 'map') return Object.values(value as object).every((one) => fits(type.values, one))
+  if (type.kind === 'map') return Object.values(value as object).every((item) => fits(type.values, item))
   if (type.kind !== 'record') return true
   return type.fields.every((field) => {
     const part = ownProperty(value as object, field.name)

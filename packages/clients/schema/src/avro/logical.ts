@@ -58,11 +58,11 @@ export function storedTime(type: Avro, date: Date): bigint | null {
 }
 
 /** False if the two types interpret the same stored integer with different time units or scales. */
-export function haveSameUnit(one: Avro, other: Avro): boolean {
-  const [left, right] = [timeUnitOf(one), timeUnitOf(other)]
+export function haveSameUnit(first: Avro, second: Avro): boolean {
+  const [left, right] = [timeUnitOf(first), timeUnitOf(second)]
   if (left !== null && right !== null) return left[0] === right[0] && left[1] === right[1]
-  const scale = decimalOf(one)?.scale
-  return scale === undefined || scale === (decimalOf(other)?.scale ?? scale)
+  const scale = decimalOf(first)?.scale
+  return scale === undefined || scale === (decimalOf(second)?.scale ?? scale)
 }
 
 /** For error messages. */

@@ -60,7 +60,7 @@ export class AvroParser {
   }
 
   #byName(name: string, enclosingNamespace: string | null): Avro {
-    const primitive = PRIMITIVES.find((one) => one === name)
+    const primitive = PRIMITIVES.find((candidate) => candidate === name)
     if (primitive !== undefined) return { kind: primitive, props: {} }
     const found = this.names.get(fullName(name, enclosingNamespace)) ?? this.names.get(name)
     if (found === undefined) throw new SchemaError('INVALID_SCHEMA', `the type "${name}" is not defined`)
@@ -68,8 +68,8 @@ export class AvroParser {
   }
 
   #parseUnion(json: readonly unknown[], enclosingNamespace: string | null): Avro {
-    const branches = json.map((one, index) =>
-      atMember(json, String(index), () => this.#parseType(one, enclosingNamespace)),
+    const branches = json.map((branch, index) =>
+      atMember(json, String(index), () => this.#parseType(branch, enclosingNamespace)),
     )
     const seen = new Set<string>()
     for (const branch of branches) {
@@ -91,7 +91,7 @@ export class AvroParser {
       )
     }
     const props = customProps(json, type === 'enum' ? ENUM_RESERVED : RESERVED)
-    const primitive = PRIMITIVES.find((one) => one === type)
+    const primitive = PRIMITIVES.find((candidate) => candidate === type)
     if (primitive !== undefined) return { kind: primitive, props }
     switch (type) {
       case 'array':
@@ -203,7 +203,12 @@ function parseNamed(json: JsonObject, enclosingNamespace: string | null, props: 
   const full = fullName(name, typeof namespace === 'string' ? namespace : enclosingNamespace)
   for (const part of full.split('.')) checkName(part)
   const own = full.includes('.') ? full.slice(0, full.lastIndexOf('.')) : null
-  return { name: full, doc: textOrNull(json['doc']), aliases: aliasesOf(json).map((one) => fullName(one, own)), props }
+  return {
+    name: full,
+    doc: textOrNull(json['doc']),
+    aliases: aliasesOf(json).map((alias) => fullName(alias, own)),
+    props,
+  }
 }
 
 function fullName(name: string, enclosingNamespace: string | null): string {
@@ -227,7 +232,7 @@ function aliasesOf({ aliases = [] }: JsonObject): readonly string[] {
 }
 
 function isStringArray(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === 'string')
+  return Array.isArray(value) && value.every((item) => typeof item === 'string')
 }
 
 function textOrNull(value: unknown): string | null {

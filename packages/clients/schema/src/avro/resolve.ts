@@ -50,7 +50,9 @@ export const resolveBranch: (writer: Avro, reader: Avro & { readonly kind: 'unio
     const fitting = branches.filter((branch) => avroProblems(branch, writer).length === 0)
     const sameKind = fitting.filter(({ kind }) => kind === writer.kind)
     const best =
-      sameKind.find((one) => isNamed(one) && isNamed(writer) && one.name === writer.name) ?? sameKind[0] ?? fitting[0]
+      sameKind.find((branch) => isNamed(branch) && isNamed(writer) && branch.name === writer.name) ??
+      sameKind[0] ??
+      fitting[0]
     if (best === undefined) throw new TypeError(`the reader does not accept the type ${writer.kind}`)
     return best
   },

@@ -26,9 +26,9 @@ function branchesOf(union: Union): Branches {
   const names = new Set(shortNames).size === branches.length ? shortNames : fullNames
   const result: Branches = {
     isAmbiguous: forms.size < branches.length || (forms.has('map') && hasRecord),
-    names: new Map(branches.map((branch, at) => [branch, names[at]!])),
+    names: new Map(branches.map((branch, index) => [branch, names[index]!])),
     byName: new Map(
-      branches.flatMap((branch, at) => [[names[at]!, branch] as const, [fullNames[at]!, branch] as const]),
+      branches.flatMap((branch, index) => [[names[index]!, branch] as const, [fullNames[index]!, branch] as const]),
     ),
   }
   cache.set(union, result)

@@ -16,29 +16,31 @@ export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: bo
   const propsOf = (props: object): object =>
     sortsProps ? Object.fromEntries(Object.entries(props).sort(([a], [b]) => (a < b ? -1 : 1))) : props
 
-  const json = (one: Avro, enclosingNamespace: string | null): unknown => {
-    if (isNamed(one)) {
-      return written.has(one) ? relativeName(one.name, enclosingNamespace) : definition(one, enclosingNamespace)
+  const json = (type: Avro, enclosingNamespace: string | null): unknown => {
+    if (isNamed(type)) {
+      return written.has(type) ? relativeName(type.name, enclosingNamespace) : definition(type, enclosingNamespace)
     }
-    if (one.kind === 'union') return one.branches.map((branch) => json(branch, enclosingNamespace))
-    if (one.kind === 'array') {
-      return { type: 'array', items: json(one.items, enclosingNamespace), ...propsOf(one.props) }
+    if (type.kind === 'union') return type.branches.map((branch) => json(branch, enclosingNamespace))
+    if (type.kind === 'array') {
+      return { type: 'array', items: json(type.items, enclosingNamespace), ...propsOf(type.props) }
     }
-    if (one.kind === 'map') return { type: 'map', values: json(one.values, enclosingNamespace), ...propsOf(one.props) }
-    return Object.keys(one.props).length === 0 ? one.kind : { type: one.kind, ...propsOf(one.props) }
+    if (type.kind === 'map') {
+      return { type: 'map', values: json(type.values, enclosingNamespace), ...propsOf(type.props) }
+    }
+    return Object.keys(type.props).length === 0 ? type.kind : { type: type.kind, ...propsOf(type.props) }
   }
 
-  const definition = (one: NamedType, enclosingNamespace: string | null): unknown => {
-    written.add(one)
-    const ownNamespace = namespaceOf(one.name)
-    const tail = { ...propsOf(one.props), ...aliases(one, ownNamespace) }
-    if (one.kind === 'fixed') return { type: 'fixed', ...heading(one, enclosingNamespace), size: one.size, ...tail }
-    if (one.kind === 'enum') {
-      const fallback = one.default === null ? {} : { default: one.default }
-      return { type: 'enum', ...heading(one, enclosingNamespace), symbols: one.symbols, ...fallback, ...tail }
+  const definition = (type: NamedType, enclosingNamespace: string | null): unknown => {
+    written.add(type)
+    const ownNamespace = namespaceOf(type.name)
+    const tail = { ...propsOf(type.props), ...aliases(type, ownNamespace) }
+    if (type.kind === 'fixed') return { type: 'fixed', ...heading(type, enclosingNamespace), size: type.size, ...tail }
+    if (type.kind === 'enum') {
+      const fallback = type.default === null ? {} : { default: type.default }
+      return { type: 'enum', ...heading(type, enclosingNamespace), symbols: type.symbols, ...fallback, ...tail }
     }
-    const fields = one.fields.map((field) => fieldJson(field, ownNamespace))
-    return { type: one.isError ? 'error' : 'record', ...heading(one, enclosingNamespace), fields, ...tail }
+    const fields = type.fields.map((field) => fieldJson(field, ownNamespace))
+    return { type: type.isError ? 'error' : 'record', ...heading(type, enclosingNamespace), fields, ...tail }
   }
 
   const fieldJson = (field: Field, enclosingNamespace: string | null): unknown => ({
@@ -64,10 +66,10 @@ function heading({ name, doc }: Named, enclosingNamespace: string | null): objec
 }
 
 function aliases({ aliases: all }: Named, ownNamespace: string | null): object {
-  return all.length === 0 ? {} : { aliases: all.map((one) => relativeName(one, ownNamespace)) }
+  return all.length === 0 ? {} : { aliases: all.map((alias) => relativeName(alias, ownNamespace)) }
 }
 
 function relativeName(name: string, enclosingNamespace: string | null): string {
   const short = shortName(name)
-  return namespaceOf(name) === enclosingNamespace && !PRIMITIVES.some((one) => one === short) ? short : name
+  return namespaceOf(name) === enclosingNamespace && !PRIMITIVES.some((primitive) => primitive === short) ? short : name
 }

@@ -167,7 +167,7 @@ function chargeOperands(name: string, operands: readonly Expr[]): void {
 /** Instruments the AST in place and returns its node count. `onCall` receives each function name. */
 export function addBudget(expr: Expr | undefined, onCall: (name: string) => void): bigint {
   const all = (parts: readonly (Expr | undefined)[]): bigint =>
-    parts.reduce((sum, one) => sum + addBudget(one, onCall), 1n)
+    parts.reduce((sum, part) => sum + addBudget(part, onCall), 1n)
   const kind = expr?.exprKind
   switch (kind?.case) {
     case 'selectExpr':

@@ -3,18 +3,18 @@ import { type CelFunc, CelScalar, celMethod } from '@bufbuild/cel'
 
 function isHostname(text: string): boolean {
   const labels = text.replace(/\.$/, '').split('.')
-  return text.length <= 253 && labels.every((one) => /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/i.test(one))
+  return text.length <= 253 && labels.every((label) => /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/i.test(label))
 }
 
 function isEmail(text: string): boolean {
   const [local = '', host = '', ...others] = text.split('@')
-  const isLocal = local.length <= 64 && local.split('.').every((one) => /^[\w!#$%&'*+/=?^`{|}~-]+$/.test(one))
+  const isLocal = local.length <= 64 && local.split('.').every((atom) => /^[\w!#$%&'*+/=?^`{|}~-]+$/.test(atom))
   return others.length === 0 && isLocal && isHostname(host)
 }
 
 function isIpv4(text: string): boolean {
   const parts = text.split('.')
-  return parts.length === 4 && parts.every((one) => /^(?:0|[1-9]\d{0,2})$/.test(one) && Number(one) < 256)
+  return parts.length === 4 && parts.every((part) => /^(?:0|[1-9]\d{0,2})$/.test(part) && Number(part) < 256)
 }
 
 const hasUriCharacters = (text: string): boolean => !/[^\w\-.~:/?#[\]@!$&'()*+,;=%]|%(?![\da-f]{2})/i.test(text)

@@ -67,7 +67,7 @@ export function findRuleBypass(own: KnownSchema, latest: KnownSchema): string | 
   const demanded = rulesFor(latest.ruleSet, 'WRITE').filter((rule) => !expectsOlder || isEncryption(rule))
   const ownRules = rulesFor(own.ruleSet, 'WRITE')
   const textOf = ({ type, kind, expr }: Rule): string => JSON.stringify([type, kind, expr])
-  const missing = demanded.find((rule) => !ownRules.some((one) => textOf(one) === textOf(rule)))
+  const missing = demanded.find((rule) => !ownRules.some((candidate) => textOf(candidate) === textOf(rule)))
   if (missing !== undefined) return `lacks the rule "${missing.name}"`
   for (const rule of demanded.filter(encryptsFields)) {
     const plain = findUncoveredField(rule, latest, own, ownRules)
@@ -89,10 +89,10 @@ export function findUncoveredField(
   const equal = ownRules.filter(({ type, expr }) => type === rule.type && expr === rule.expr)
   for (const { name, fullName } of allFields(latest).filter((field) => appliesTo(rule, field))) {
     // The record may have been renamed.
-    const isKept = ownFields.some((one) => one.fullName === fullName)
+    const isKept = ownFields.some((field) => field.fullName === fullName)
     const found = ownFields
-      .filter((one) => (isKept ? one.fullName === fullName : one.name === name))
-      .find((field) => !equal.some((one) => appliesTo(one, field)))
+      .filter((field) => (isKept ? field.fullName === fullName : field.name === name))
+      .find((field) => !equal.some((rule) => appliesTo(rule, field)))
     if (found !== undefined) return found
   }
   return undefined
@@ -101,7 +101,9 @@ export function findUncoveredField(
 /** Statically validates a schema's rules, without records or keys. Rejects with SchemaError. */
 export async function checkContract(known: KnownSchema): Promise<void> {
   for (const [pattern, tags] of Object.entries(known.metadata?.tags ?? {})) {
-    if (!allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).some((one) => one.tags.includes('\0'))) {
+    if (
+      !allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).some((field) => field.tags.includes('\0'))
+    ) {
       const example = allFields(known)[0]?.fullName ?? '**.email'
       throw new SchemaError(
         'INVALID_RULE',

@@ -70,7 +70,7 @@ export class Contracts {
     // State stores cannot wait for another lookup.
     if (context.isInternal !== true) this.#keys?.forgetMissing()
     const data = whenReady(() => this.#read(stored, context))
-    return data instanceof Promise ? data.then((one) => ({ ...stored, data: one })) : { ...stored, data }
+    return data instanceof Promise ? data.then((resolved) => ({ ...stored, data: resolved })) : { ...stored, data }
   }
 
   /**

@@ -72,7 +72,7 @@ export function recordNameOf(schemaRoot: SchemaRoot): string | undefined {
 /** `*` matches within one part of a name, `**` across dots, and `?` one character. */
 function patternOf(wildcard: string): string {
   const parts: Readonly<Record<string, string>> = { '**': '.*', '*': '[^.]*', '?': '[^.]' }
-  return `^${wildcard.replaceAll(/\*\*|[^\w\u0080-\uffff]/g, (one) => parts[one] ?? `\\${one}`)}$`
+  return `^${wildcard.replaceAll(/\*\*|[^\w\u0080-\uffff]/g, (token) => parts[token] ?? `\\${token}`)}$`
 }
 
 const NO_TAGS: readonly string[] = []
@@ -90,8 +90,8 @@ export function tagsOf({ known: { metadata } }: SchemaRoot, { fullName, tags }: 
   return mergeTags(tags, found)
 }
 
-function mergeTags(one: readonly string[], other: readonly string[] = NO_TAGS): readonly string[] {
-  return other.length === 0 ? one : [...new Set([...one, ...other])]
+function mergeTags(tags: readonly string[], other: readonly string[] = NO_TAGS): readonly string[] {
+  return other.length === 0 ? tags : [...new Set([...tags, ...other])]
 }
 
 type FieldIdentity = Pick<Field, 'name' | 'fullName' | 'tags'>

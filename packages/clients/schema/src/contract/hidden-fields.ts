@@ -35,21 +35,21 @@ function jsonCheck(own: VersionRules, others: readonly VersionRules[]): Check {
     const value = decodeValue(stored)
     const ruleCoverage = ({ known, rules }: VersionRules): Map<string, string> => {
       const found = new Map<string, string>()
-      mapFields({ known }, value, (one, field) => {
+      mapFields({ known }, value, (fieldValue, field) => {
         for (const rule of rules) {
-          if (one !== null && appliesTo(rule, field)) {
+          if (fieldValue !== null && appliesTo(rule, field)) {
             found.set(
               JSON.stringify([field.fullName, rule.type, rule.expr]),
               `it lacks the tag on ${field.fullName} that the rule "${rule.name}" needs. Write with the latest version`,
             )
           }
         }
-        return one
+        return fieldValue
       })
       return found
     }
     const covered = ruleCoverage(own)
-    for (const [use, problem] of others.flatMap((one) => [...ruleCoverage(one)])) {
+    for (const [use, problem] of others.flatMap((other) => [...ruleCoverage(other)])) {
       if (!covered.has(use)) throw new SchemaError('RULE_FAILED', problem)
     }
   }

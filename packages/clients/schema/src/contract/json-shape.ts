@@ -28,14 +28,14 @@ export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = 
     choose(value) {
       // A ciphertext may fit no alternative, for example because of a pattern.
       const chooseBranches = (branches: readonly unknown[]): readonly unknown[] => {
-        const fitting = branches.filter((one) => fits(one, value))
+        const fitting = branches.filter((branch) => fits(branch, value))
         return fitting.length === 0 ? branches : fitting
       }
       const all = expandSchemas(document, schemas, chooseBranches)
       const shape = {
         ...shapeOf(document, all, path, typeOf(value, all)),
         get isNullable(): boolean {
-          return schemas.every((one) => fits(one, null))
+          return schemas.every((schema) => fits(schema, null))
         },
       }
       return { shape, value, wrapper: null }
@@ -47,11 +47,12 @@ export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = 
     inner() {
       const all = expandSchemas(document, schemas, (branches) => branches)
       const named = new Set(all.flatMap(({ type }) => tagsIn(type)))
-      const has = (...keywords: string[]): boolean => all.some((one) => keywords.some((name) => name in one))
+      const has = (...keywords: string[]): boolean =>
+        all.some((subschema) => keywords.some((name) => name in subschema))
       const types: FieldType[] = [...named].flatMap((name) => LEAVES[name] ?? [])
       if (named.has('object') || has('properties')) types.push('RECORD')
       if (named.has('array') || has('items', 'prefixItems')) types.push('ARRAY')
-      const isNullable = schemas.every((one) => fits(one, null))
+      const isNullable = schemas.every((schema) => fits(schema, null))
       return (types.length === 0 ? ['STRING' as const] : types).map((type) => ({
         ...shapeOf(document, all, path, type),
         isNullable,
@@ -78,7 +79,7 @@ function expandSchemas(
   for (const schema of all) {
     spend(STEP)
     const { $ref, $dynamicRef, allOf, anyOf, oneOf, dependentSchemas } = schema
-    const referred = tagsIn([$ref, $dynamicRef]).map((one) => document.find(one, schema).schema)
+    const referred = tagsIn([$ref, $dynamicRef]).map((reference) => document.find(reference, schema).schema)
     const conditional = [schema['then'], schema['else'], ...Object.values(objectOf(dependentSchemas))]
     const inner = [
       ...referred,
@@ -95,7 +96,7 @@ function expandSchemas(
 }
 
 function shapeOf(document: JsonDocument, all: readonly JsonObject[], path: string, type: FieldType): Shape {
-  const common = { type, tags: all.flatMap((one) => tagsIn(one[INLINE_TAGS])), identity: all.at(-1) }
+  const common = { type, tags: all.flatMap((subschema) => tagsIn(subschema[INLINE_TAGS])), identity: all.at(-1) }
   if (type === 'ARRAY') {
     const items = all.flatMap(({ items: each, prefixItems, additionalItems }) =>
       [each, prefixItems, additionalItems].flat(),
@@ -111,13 +112,16 @@ function shapeOf(document: JsonDocument, all: readonly JsonObject[], path: strin
   const named = (name: string): Member =>
     member(
       name,
-      all.flatMap((one) => schemasOfProperty(one, name)),
+      all.flatMap((subschema) => schemasOfProperty(subschema, name)),
     )
   const members = (value?: object): Member[] => {
     if (value !== undefined) return Object.keys(value).map(named)
     const names = new Set(all.flatMap(({ properties }) => Object.keys(objectOf(properties))))
     const others = all
-      .flatMap((one) => [one['additionalProperties'], ...Object.values(objectOf(one['patternProperties']))])
+      .flatMap((subschema) => [
+        subschema['additionalProperties'],
+        ...Object.values(objectOf(subschema['patternProperties'])),
+      ])
       .filter(isObject)
     return [...Array.from(names, named), ...(others.length === 0 ? [] : [member('*', others)])]
   }

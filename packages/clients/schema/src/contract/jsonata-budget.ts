@@ -99,9 +99,9 @@ const linear: Cost = () => 0
 const search: Cost = ([text, part]) => (lengthOf(text) * lengthOf(part)) / 1000
 /** A picture such as `[Y,999999999]` pads its component to that width. */
 const picture: Cost = (args, size) => {
-  const isTooLarge = (one: unknown): boolean =>
-    typeof one === 'string' &&
-    (one.length > MAX_PICTURE_LENGTH || /\[[^\]]*,[^\],]*(?:\d{4}|0x)/i.test(one.replace(/\s/g, '')))
+  const isTooLarge = (item: unknown): boolean =>
+    typeof item === 'string' &&
+    (item.length > MAX_PICTURE_LENGTH || /\[[^\]]*,[^\],]*(?:\d{4}|0x)/i.test(item.replace(/\s/g, '')))
   return args.some(isTooLarge) ? Infinity : 10 + size ** 2
 }
 

@@ -25,7 +25,7 @@ export async function migrationOf(
   const path = `/subjects/${encodeURIComponent(subject)}/versions`
   const versions = await client.request('numbers', 'GET', `${path}?deleted=true`)
   const between = versions
-    .filter((one) => one > Math.min(from, to) && one <= Math.max(from, to))
+    .filter((version) => version > Math.min(from, to) && version <= Math.max(from, to))
     .toSorted((a, b) => (from < to ? a - b : b - a))
   const rules: Rule[] = []
   for (const version of between) rules.push(...(await ownRules(client, path, versions, version, from < to)))
@@ -65,7 +65,7 @@ async function ownRules(
   version: number,
   isUp: boolean,
 ): Promise<Rule[]> {
-  const before = versions.findLast((one) => one < version)
+  const before = versions.findLast((candidate) => candidate < version)
   const rulesOf = async (number: number): Promise<Rule[]> =>
     rulesFor(
       (await client.cachedVersion(`${path}/${number}?deleted=true`)).ruleSet ?? undefined,

@@ -37,8 +37,8 @@ export function lazily<T>(load: () => Promise<T>): () => T {
   let [loaded, loading]: [T | undefined, Promise<unknown> | undefined] = [undefined, undefined]
   return () => {
     if (loaded !== undefined) return loaded
-    loading ??= load().then((one) => {
-      loaded = one
+    loading ??= load().then((result) => {
+      loaded = result
     })
     throw new Pending(loading)
   }

@@ -18,7 +18,7 @@ export function protobufShape(parsed: ParsedProto, message: ProtoMessage): Shape
   const { package: own, messageType } = parsed.file
   const all = cache.has(message)
     ? []
-    : messageType.map((one) => ({ one, name: own === '' ? one.name : `${own}.${one.name}` }))
+    : messageType.map((message) => ({ one: message, name: own === '' ? message.name : `${own}.${message.name}` }))
   for (const { one, name } of all) {
     if (one === message) {
       cache.set(message, messageShape(parsed, name))
@@ -69,7 +69,9 @@ function valueShape(parsed: ParsedProto, { type, typeName = '' }: ProtoField): S
   }
   if (type === MESSAGE) return messageShape(parsed, typeName.slice(1))
   if (type === ENUM) {
-    const numbers = new Map<unknown, number>(parsed.enumeration(typeName)!.value.map((one) => [one.name, one.number]))
+    const numbers = new Map<unknown, number>(
+      parsed.enumeration(typeName)!.value.map((symbol) => [symbol.name, symbol.number]),
+    )
     return { type: 'ENUM', logicalType: { kind: 'enum', numberOf: (value) => numbers.get(value) ?? Number(value) } }
   }
   const name = TYPES[type]!

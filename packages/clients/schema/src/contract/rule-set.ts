@@ -101,7 +101,7 @@ export function hasSecrets(ruleSet: RuleSet | undefined): boolean {
 export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
   const groups: Group[] = mode === 'WRITE' || mode === 'READ' ? ['domainRules', 'encodingRules'] : ['migrationRules']
   const rules = groups.flatMap((group) =>
-    enabledRules(ruleSet, group).flatMap((one) => parseRule(one, group, mode) ?? []),
+    enabledRules(ruleSet, group).flatMap((rule) => parseRule(rule, group, mode) ?? []),
   )
   checkSize(rules)
   const { enableAt } = ruleSet ?? {}
@@ -141,9 +141,9 @@ function checkSize(rules: readonly Rule[]): void {
   }
 }
 
-function areDuplicates(one: Rule, other: Rule): boolean {
+function areDuplicates(left: Rule, right: Rule): boolean {
   const keyOf = ({ type, kind, tags }: Rule): string => JSON.stringify([type, kind, tags.toSorted()])
-  return one.kind === 'TRANSFORM' && one.tags.length > 0 && keyOf(one) === keyOf(other)
+  return left.kind === 'TRANSFORM' && left.tags.length > 0 && keyOf(left) === keyOf(right)
 }
 
 /** null if the rule is for another mode. */
@@ -166,7 +166,7 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
     refuse(isEncryption({ type }) ? 'must have the kind TRANSFORM' : 'needs an `expr`')
   }
   const action = (text: string, fallback: Action): Action => {
-    const parts = text.split(',').map((one) => one.trim())
+    const parts = text.split(',').map((part) => part.trim())
     const chosen = (parts.length === 1 ? parts[0] : parts[modes.indexOf(mode)]) || fallback
     if (parts.length > modes.length || !ACTIONS.includes(chosen)) {
       refuse(`has invalid action "${text}". Specify one of ${ACTIONS.join(', ')} for each mode`)
@@ -185,7 +185,7 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
 export function allRules(ruleSet: RuleSet): Rule[] {
   for (const [name, rules] of Object.entries(ruleSet)) {
     const isList =
-      rules === null || (Array.isArray(rules) && rules.every((one) => typeof one === 'object' && one !== null))
+      rules === null || (Array.isArray(rules) && rules.every((rule) => typeof rule === 'object' && rule !== null))
     if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name))) {
       throw new SchemaError('INVALID_RULE', `unknown rule list "${name}". Valid lists: ${GROUPS.join(', ')}`)
     }

@@ -64,10 +64,10 @@ export function redactError(error: unknown, known: Partial<KnownSchema>): unknow
 export function redactedText(schemaRoot: SchemaRoot, value: unknown): string {
   const rules = rulesFor(schemaRoot.known.ruleSet, 'WRITE').filter(isEncryption)
   if (rules.some(({ type }) => type === 'ENCRYPT_PAYLOAD')) return REDACTED
-  const redacted = mapFields(schemaRoot, value, (one, { tags, outerTags }) =>
-    one !== null && (tags.length + outerTags.length > 0 || rules.some((rule) => rule.tags.length === 0))
+  const redacted = mapFields(schemaRoot, value, (fieldValue, { tags, outerTags }) =>
+    fieldValue !== null && (tags.length + outerTags.length > 0 || rules.some((rule) => rule.tags.length === 0))
       ? REDACTED
-      : one,
+      : fieldValue,
   )
   return readableText(redacted)
 }

@@ -61,5 +61,5 @@ export interface Member {
 export const INLINE_TAGS = 'confluent:tags'
 
 export function tagsIn(value: unknown): string[] {
-  return [value].flat().filter((one) => typeof one === 'string')
+  return [value].flat().filter((item) => typeof item === 'string')
 }

@@ -84,7 +84,7 @@ function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | 
   return (stored) => {
     let error: RuleError | null = null
     mapFields(stored, decodeValue(stored), (value, field) => {
-      const rule = transforms.findLast((one) => one.type === 'CEL' || appliesTo(one, field))
+      const rule = transforms.findLast((transform) => transform.type === 'CEL' || appliesTo(transform, field))
       error ??= errorOf(rule, value, field.fullName)
       return value
     })

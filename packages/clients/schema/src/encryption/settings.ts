@@ -28,7 +28,7 @@ export function parseSettings({ name, type, params }: Rule): Settings {
     ...COMMON_PARAMS,
     ...(isPerson ? ['encrypt.person.field'] : ['encrypt.dek.algorithm', 'encrypt.dek.expiry.days']),
   ]
-  const unknown = Object.keys(params).find((one) => !names.includes(one) && !one.startsWith('dlq.'))
+  const unknown = Object.keys(params).find((param) => !names.includes(param) && !param.startsWith('dlq.'))
   if (unknown !== undefined) {
     refuse(`has unknown parameter ${unknown}. Valid parameters for ${type}: ${names.join(', ')}`)
   }
@@ -39,7 +39,7 @@ export function parseSettings({ name, type, params }: Rule): Settings {
     'encrypt.kms.type': kmsType,
   } = params
   if (!/^\d{1,6}$/.test(days)) refuse('needs a whole number of days in encrypt.dek.expiry.days')
-  if (kmsType !== undefined && !KMS_TYPES.some((one) => one === kmsType)) {
+  if (kmsType !== undefined && !KMS_TYPES.some((type) => type === kmsType)) {
     refuse(`uses unsupported KMS type ${kmsType}. Supported types: ${KMS_TYPES.join(', ')}`)
   }
   return {
@@ -47,7 +47,7 @@ export function parseSettings({ name, type, params }: Rule): Settings {
     kmsType,
     kmsKeyId: params['encrypt.kms.key.id'],
     algorithm:
-      ALGORITHMS.find((one) => one === given) ??
+      ALGORITHMS.find((algorithm) => algorithm === given) ??
       refuse(`uses unsupported algorithm ${given}. Supported algorithms: ${ALGORITHMS.join(', ')}`),
     expiryDays: Number(days),
     personField: isPerson ? requireParam('encrypt.person.field') : undefined,

@@ -6,11 +6,11 @@ import type { TypedView } from './view.ts'
 export function arrayProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): Problem[] {
   const [readerItems, writerItems] = [itemsOf(reader), itemsOf(writer)]
   const length = Math.max(readerItems.first.length, writerItems.first.length)
-  const found = Array.from({ length }, (_, at) =>
+  const found = Array.from({ length }, (_, index) =>
     compare(
-      readerItems.first[at] ?? readerItems.rest,
-      writerItems.first[at] ?? writerItems.rest,
-      `${path}/items/${at}`,
+      readerItems.first[index] ?? readerItems.rest,
+      writerItems.first[index] ?? writerItems.rest,
+      `${path}/items/${index}`,
     ),
   )
   return [

@@ -36,7 +36,7 @@ class Comparison {
   #compareViews(reader: View, writer: View, path: string): readonly Problem[] {
     // Everything that one branch of the writer allows must be accepted.
     if (writer.kind === 'anyOf' || writer.kind === 'oneOf') {
-      return writer.parts.flatMap((part, at) => this.compare(reader, part(), `${path}/${writer.kind}/${at}`))
+      return writer.parts.flatMap((part, index) => this.compare(reader, part(), `${path}/${writer.kind}/${index}`))
     }
     if (reader.kind === 'allOf') return reader.parts.flatMap((part) => this.compare(part(), writer, path))
     if (writer.kind === 'allOf') return this.#compareAnyPart(writer.parts, (part) => this.compare(reader, part, path))

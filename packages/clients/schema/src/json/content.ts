@@ -27,7 +27,7 @@ export function contentModelFor({ keywords, inner }: TypedView, name: string | n
   if (isObject(patternProperties) && name !== null) {
     const patterns = Object.keys(patternProperties)
     spend(patterns.length)
-    const pattern = patterns.find((one) => matches(one, name))
+    const pattern = patterns.find((candidate) => matches(candidate, name))
     if (pattern !== undefined) return inner(patternProperties[pattern])
   }
   const others = additionalProperties ?? unevaluatedProperties ?? true

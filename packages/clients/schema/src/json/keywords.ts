@@ -20,15 +20,15 @@ export function draftOf(uri: string): Draft {
 
 const isSchema = (value: unknown): boolean => typeof value === 'boolean' || isObject(value)
 const isString = (value: unknown): boolean => typeof value === 'string'
-const listOf = (is: (one: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(is)
-const mapOf = (is: (one: unknown) => boolean) => (value: unknown) => isObject(value) && Object.values(value).every(is)
+const listOf = (is: (item: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(is)
+const mapOf = (is: (item: unknown) => boolean) => (value: unknown) => isObject(value) && Object.values(value).every(is)
 
 const FORMS = {
   'a schema': isSchema,
   'a list of schemas': listOf(isSchema),
   'a schema or a list of schemas': (value) => isSchema(value) || listOf(isSchema)(value),
   'an object with schemas': mapOf(isSchema),
-  'an object with schemas or lists of strings': mapOf((one) => isSchema(one) || listOf(isString)(one)),
+  'an object with schemas or lists of strings': mapOf((item) => isSchema(item) || listOf(isString)(item)),
   'an object with lists of strings': mapOf(listOf(isString)),
   'a list of strings': listOf(isString),
   'a string or a list of strings': (value) => isString(value) || listOf(isString)(value),

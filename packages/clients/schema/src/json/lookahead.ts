@@ -66,15 +66,15 @@ function parseAlternatives(tokens: string[], depth: number): Matcher {
 function parseGroup(start: string, tokens: string[], depth: number): Matcher {
   const inner = parseAlternatives(tokens, depth + 1)
   if (start !== '(?=' && start !== '(?!') return inner
-  return advanceIf(0, (characters, at) => inner(characters, new Set([at])).size > 0 === (start === '(?='))
+  return advanceIf(0, (characters, position) => inner(characters, new Set([position])).size > 0 === (start === '(?='))
 }
 
 function parseAtom(token: string): Matcher {
-  if (token === '^') return advanceIf(0, (_, at) => at === 0)
-  if (token === '$') return advanceIf(0, (characters, at) => at === characters.length)
+  if (token === '^') return advanceIf(0, (_, position) => position === 0)
+  if (token === '$') return advanceIf(0, (characters, position) => position === characters.length)
   if (token === '\\b' || token === '\\B') {
     const isWord = (character = ''): boolean => /\w/.test(character)
-    return advanceIf(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
+    return advanceIf(0, (all, position) => (isWord(all[position - 1]) !== isWord(all[position])) === (token === '\\b'))
   }
   if (/^\\[1-9k]/.test(token) || QUANTIFIER.test(token)) {
     throw new SchemaError('INVALID_SCHEMA', `${token} is not supported at this position`)
@@ -83,10 +83,10 @@ function parseAtom(token: string): Matcher {
   const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
   if (needsUnicode) spend(200 * STEP * token.length)
   const character = new RegExp(token, needsUnicode ? 'u' : '')
-  return advanceIf(1, (characters, at) => at < characters.length && character.test(characters[at]!))
+  return advanceIf(1, (characters, position) => position < characters.length && character.test(characters[position]!))
 }
 
-function advanceIf(distance: number, fits: (characters: readonly string[], at: number) => boolean): Matcher {
+function advanceIf(distance: number, fits: (characters: readonly string[], position: number) => boolean): Matcher {
   return (characters, from) => {
     spend(STEP * (1 + from.size))
     const ends = new Set<number>()

@@ -15,8 +15,8 @@ export function explainUncheckedKeyword(document: JsonDocument): string | null {
       for (const one of [pattern, ...Object.keys(patternProperties as object)]) {
         if (typeof one === 'string') matches(one, '')
       }
-      const references = [$ref, $dynamicRef, $recursiveRef].filter((one) => typeof one === 'string')
-      const targets = references.map((one) => document.find(one, schema).schema)
+      const references = [$ref, $dynamicRef, $recursiveRef].filter((reference) => typeof reference === 'string')
+      const targets = references.map((reference) => document.find(reference, schema).schema)
       // A dynamic reference may lead to any anchor.
       const anchors = schema === resource.root ? [...resource.anchors.values()] : []
       for (const inner of [...innerSchemas(keywords), ...targets.filter(isObject), ...anchors]) reached.add(inner)

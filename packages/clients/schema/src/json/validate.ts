@@ -113,7 +113,7 @@ class Validator {
     if (keyword === '$ref') return schema
     const name = reference.slice(reference.indexOf('#') + 1)
     const [anchor, expected] = keyword === '$dynamicRef' ? ['$dynamicAnchor', name] : ['$recursiveAnchor', true]
-    const isAnchor = (one: unknown): boolean => isObject(one) && one[anchor] === expected
+    const isAnchor = (candidate: unknown): boolean => isObject(candidate) && candidate[anchor] === expected
     if (!isAnchor(schema)) return schema
     spend(this.#scope.length)
     return (
@@ -143,7 +143,7 @@ class Validator {
     }
     if (oneOf !== undefined) {
       const failure = listOf(oneOf).map((part) => this.apply(part, value, path, evaluated))
-      const fitting = failure.filter((one) => one === null).length
+      const fitting = failure.filter((violation) => violation === null).length
       if (fitting !== 1) {
         return (
           (fitting === 0 && failure[0]) || messageAt(path, `matches ${fitting} schemas of oneOf instead of exactly one`)
@@ -180,7 +180,7 @@ class Validator {
   ): string | null {
     const { contains, minContains, maxContains } = keywords
     if (contains === undefined) return null
-    const fitting = [...values.keys()].filter((at) => this.apply(contains, values[at], path, null) === null)
+    const fitting = [...values.keys()].filter((index) => this.apply(contains, values[index], path, null) === null)
     for (const at of fitting) evaluated?.add(at)
     const minMatches = numberOf(minContains) ?? 1
     const maxMatches = numberOf(maxContains) ?? values.length

@@ -126,16 +126,16 @@ export class Views {
     const view =
       views.length < 2
         ? (views[0] ?? ANYTHING)
-        : attachSchema({ kind: 'allOf', parts: views.map((one) => () => one) }, document, schema)
+        : attachSchema({ kind: 'allOf', parts: views.map((view) => () => view) }, document, schema)
     this.#cache.set(schema, view)
     return view
   }
 
   #buildConstraintViews(document: JsonDocument, schema: JsonObject, references: number): View[] {
     const part =
-      (one: unknown): LazyView =>
+      (subschema: unknown): LazyView =>
       () =>
-        this.of(document, one)
+        this.of(document, subschema)
     const views: View[] = []
     const add = (view: View, ...names: readonly string[]): void =>
       void views.push(
@@ -164,7 +164,9 @@ export class Views {
       add({ kind: 'not', part: part(schema['not']) }, 'not')
     }
     if (schema['if'] !== undefined) {
-      const [yes, no] = [schema['then'], schema['else']].map((one) => (one === undefined ? null : part(one)))
+      const [yes, no] = [schema['then'], schema['else']].map((subschema) =>
+        subschema === undefined ? null : part(subschema),
+      )
       const text = sortedJson([schema['if'], schema['then'] ?? null, schema['else'] ?? null])
       add({ kind: 'if', condition: part(schema['if']), yes: yes!, no: no!, text }, 'if', 'then', 'else')
     }
@@ -173,7 +175,7 @@ export class Views {
 
   #buildTypedView(document: JsonDocument, schema: JsonObject): View | null {
     const { type } = schema
-    const inner = (one: unknown): View => atMember(schema, null, () => this.of(document, one))
+    const inner = (subschema: unknown): View => atMember(schema, null, () => this.of(document, subschema))
     const implied = Object.keys(TYPE_BY_KEYWORD).filter((keyword) => schema[keyword] !== undefined)
     const names =
       type === undefined ? implied.map((keyword) => TYPE_BY_KEYWORD[keyword]) : Array.isArray(type) ? type : [type]
@@ -181,7 +183,7 @@ export class Views {
     const isOwn = (name: string): boolean =>
       name === 'type' || (implied.includes(name) && !name.startsWith('unevaluated'))
     const views = [...new Set<unknown>(names)].map((name): View => {
-      const kind = TYPES.find((one) => one === name)
+      const kind = TYPES.find((type) => type === name)
       if (kind === undefined) {
         throw blame(
           new SchemaError('INVALID_SCHEMA', `${JSON.stringify(name)} is not one of the types ${TYPES.join(', ')}`),
@@ -194,7 +196,7 @@ export class Views {
     })
     if (views.length < 2) return views[0] ?? null
     return attachSchema(
-      { kind: 'anyOf', parts: views.map((one) => () => one) },
+      { kind: 'anyOf', parts: views.map((view) => () => view) },
       document,
       document.deriveSchema(schema, isOwn),
     )
@@ -212,8 +214,12 @@ function innerViews(view: View): View[] {
   if (view.kind === 'if') return [view.condition, view.yes, view.no].flatMap((part) => (part === null ? [] : [part()]))
   if (!isTyped(view)) return []
   const { items, prefixItems, additionalItems, additionalProperties, properties, patternProperties } = view.keywords
-  const lists = [items, prefixItems].flatMap((one) => (Array.isArray(one) ? (one as readonly unknown[]) : []))
-  const named = [properties, patternProperties].flatMap((one) => (isObject(one) ? Object.values(one) : []))
+  const lists = [items, prefixItems].flatMap((keywordValue) =>
+    Array.isArray(keywordValue) ? (keywordValue as readonly unknown[]) : [],
+  )
+  const named = [properties, patternProperties].flatMap((keywordValue) =>
+    isObject(keywordValue) ? Object.values(keywordValue) : [],
+  )
   const single = [Array.isArray(items) ? undefined : items, additionalItems, additionalProperties]
-  return [...lists, ...named, ...single.filter((one) => one !== undefined)].map(view.inner)
+  return [...lists, ...named, ...single.filter((subschema) => subschema !== undefined)].map(view.inner)
 }

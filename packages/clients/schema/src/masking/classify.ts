@@ -45,6 +45,8 @@ function hasLuhnChecksum(digits: string): boolean {
 
 /** ISO 13616. */
 function hasIbanChecksum(iban: string): boolean {
-  const digits = (iban.slice(4) + iban.slice(0, 4)).replaceAll(/[A-Z]/g, (one) => String(Number.parseInt(one, 36)))
+  const digits = (iban.slice(4) + iban.slice(0, 4)).replaceAll(/[A-Z]/g, (letter) =>
+    String(Number.parseInt(letter, 36)),
+  )
   return BigInt(digits) % 97n === 1n
 }

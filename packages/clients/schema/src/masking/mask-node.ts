@@ -38,7 +38,7 @@ export class MaskNode {
     const all = given.flatMap(({ shape, isWriter }) => {
       spend(STEP)
       for (const name of shape.wrappers ?? []) this.#wrappers.add(name)
-      return branchesOf(shape).map((one) => ({ shape: one, isWriter }))
+      return branchesOf(shape).map((branch) => ({ shape: branch, isWriter }))
     })
     this.#candidates = all
     this.isClassified = isClassified || all.some(({ shape }) => (shape.tags?.length ?? 0) > 0)
@@ -55,7 +55,7 @@ export class MaskNode {
 
   #elementCandidates(type: 'ARRAY' | 'MAP'): Candidate[] {
     return this.#candidates.flatMap(({ shape, isWriter }) =>
-      shape.type === type ? shape.inner!().map((one) => ({ shape: one, isWriter })) : [],
+      shape.type === type ? shape.inner!().map((innerShape) => ({ shape: innerShape, isWriter })) : [],
     )
   }
 
@@ -72,7 +72,7 @@ export class MaskNode {
     const writerMembers = members.filter(({ member, isWriter }) => isWriter && member.name === name)
     const names = new Set([name, ...writerMembers.flatMap(({ member }) => member.aliases ?? [])])
     const matching = members.filter(({ member, isWriter }) =>
-      isWriter ? member.name === name : namesOf(member).some((one) => names.has(one)),
+      isWriter ? member.name === name : namesOf(member).some((alias) => names.has(alias)),
     )
     const candidates = [
       ...matching.map(({ member, isWriter }) => ({ shape: member.shape, isWriter })),

@@ -33,9 +33,11 @@ export class Mask {
   ) {
     const entries = [...versions.flatMap(patternsOf), ...referredTags(versions, referred)]
     const tags = Object.fromEntries(entries.filter(([, all]) => all.length > 0))
-    const texts = new Map(versions.map((one) => [one.schema.text + JSON.stringify(one.references), one]))
-    const all = Array.from(texts.values(), (one) => {
-      const known = { ...one, metadata: { tags } }
+    const texts = new Map(
+      versions.map((version) => [version.schema.text + JSON.stringify(version.references), version]),
+    )
+    const all = Array.from(texts.values(), (text) => {
+      const known = { ...text, metadata: { tags } }
       const tagged = allFields(known).filter((field) => field.tags.length > 0)
       return {
         known,
@@ -43,7 +45,7 @@ export class Mask {
         hasTags: tagged.length > 0 || MaskNode.root({ known }, rootsOf(known, null)).isClassified,
       }
     }).filter(({ hasTags }) => hasTags)
-    const tagged = all.flatMap((one) => one.tagged)
+    const tagged = all.flatMap((mask) => mask.tagged)
     this.fields = [...new Set(tagged.map(({ fullName }) => fullName))]
     this.isNeeded = problem !== null || all.length > 0 || versions.some(hasTagsInMetadata)
     this.problem = problem
@@ -84,7 +86,7 @@ export class Mask {
     spend(STEP)
     if (value === null) return null
     if (node.isClassified) return MASKED
-    if (Array.isArray(value)) return value.map((one) => this.#maskValue(one, node.child(null), matchByName))
+    if (Array.isArray(value)) return value.map((item) => this.#maskValue(item, node.child(null), matchByName))
     if (!isRecord(value)) return value
     return Object.fromEntries(
       Object.entries(value).map(([name, one]) => [
@@ -113,7 +115,7 @@ function referredTags(versions: readonly KnownSchema[], referred: readonly Known
     // Tags in the referenced version itself are already resolved to exact paths. If any version lacks the tag or
     // the property, it may be the referenced one, and the exact path may belong to an unrelated field.
     const inline = tagEntriesOf({ ...known, metadata: {} }).filter(
-      ([name]) => taggedNames.some((names) => !names.has(name)) || !exact.some((one) => one.endsWith(name.slice(1))),
+      ([name]) => taggedNames.some((names) => !names.has(name)) || !exact.some((path) => path.endsWith(name.slice(1))),
     )
     return [...patternsOf(known), ...inline].map(([name, tags]): TagEntry => [name.replace(/^[$*]\./, '**.'), tags])
   })

@@ -90,7 +90,8 @@ export class Masks {
       try {
         const { own, referred } = await this.#versionsFor(source)
         const all = [...own, ...referred]
-        const isSame = all.length === entry.versions.length && all.every((one, at) => one === entry.versions[at])
+        const isSame =
+          all.length === entry.versions.length && all.every((version, index) => version === entry.versions[index])
         if (!isSame || entry.mask === null || entry.mask.problem !== null) entry.mask = new Mask(own, referred)
         entry.versions = all
         entry.isUnresponsive = false

@@ -53,9 +53,9 @@ export class Scan {
       if (writer === null || writer.known.schemaType === 'JSON') {
         this.#addJson(value, '$', '', this.#declaredFields(writer))
       } else {
-        mapFields(writer, value, (one, { fullName, name }) => {
-          this.#count(one, fullName, name)
-          return one
+        mapFields(writer, value, (fieldValue, { fullName, name }) => {
+          this.#count(fieldValue, fullName, name)
+          return fieldValue
         })
       }
     })
@@ -74,7 +74,7 @@ export class Scan {
   #declaredFields(writer: SchemaRoot | null): ReadonlySet<string> {
     if (writer === null) return new Set()
     const { known } = writer
-    if (!this.#declared.has(known)) this.#declared.set(known, new Set(allFields(known).map((one) => one.fullName)))
+    if (!this.#declared.has(known)) this.#declared.set(known, new Set(allFields(known).map((field) => field.fullName)))
     return this.#declared.get(known)!
   }
 

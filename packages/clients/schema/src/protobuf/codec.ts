@@ -336,7 +336,7 @@ function readValue(context: DecodeContext, field: ProtoField, entry: ProtoMessag
   if (field.type === MESSAGE) return readNestedMessage(context, field, entry, [skipMessage(reader)], depth)
   if (field.type === ENUM) {
     const number = reader.int32()
-    return meteredFind(parsed.enumeration(field.typeName!)!.value, (one) => one.number === number)?.name ?? number
+    return meteredFind(parsed.enumeration(field.typeName!)!.value, (symbol) => symbol.number === number)?.name ?? number
   }
   const scalarMethods = reader as unknown as ScalarMethods
   const value = scalarMethods[TYPES[field.type]!]!.call(reader)

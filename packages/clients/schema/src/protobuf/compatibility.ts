@@ -103,7 +103,9 @@ class Comparison {
     }
     const isList = (field: ProtoField): boolean => field.label === LABEL.repeated
     if (isList(current) === isList(old) || groupOf(typeNow) === groupOf('string')) return []
-    const [wasList, isNowList] = [isList(old), isList(current)].map((one) => (one ? 'a list' : 'one value'))
+    const [wasList, isNowList] = [isList(old), isList(current)].map((isRepeated) =>
+      isRepeated ? 'a list' : 'one value',
+    )
     return [
       problem('FIELD_NUMERIC_LABEL_CHANGED', at, `the field "${current.name}" was ${wasList} and is now ${isNowList}`),
     ]
@@ -135,7 +137,7 @@ function requiredProblems(current: ProtoMessage, old: ProtoMessage, path: string
   const required = ({ field }: ProtoMessage): readonly ProtoField[] =>
     field.filter(({ label }) => label === LABEL.required)
   const without = (fields: readonly ProtoField[], others: ProtoMessage): readonly ProtoField[] =>
-    fields.filter(({ number }) => meteredFind(others.field, (one) => one.number === number) === undefined)
+    fields.filter(({ number }) => meteredFind(others.field, (field) => field.number === number) === undefined)
   return [
     ...without(required(current), old).map(({ name, number }) =>
       problem('REQUIRED_FIELD_ADDED', `${path}/${number}`, `the new field "${name}" is required`),

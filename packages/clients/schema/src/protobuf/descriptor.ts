@@ -79,7 +79,9 @@ export function oneofOf(message: ProtoMessage, field: ProtoField): string | null
 export function mapEntry(message: ProtoMessage, field: ProtoField): ProtoMessage | null {
   if (field.type !== MESSAGE || field.label !== LABEL.repeated) return null
   const name = shortName(field.typeName!)
-  return meteredFind(message.nestedType, (one) => one.name === name && one.options?.['mapEntry'] === true) ?? null
+  return (
+    meteredFind(message.nestedType, (nested) => nested.name === name && nested.options?.['mapEntry'] === true) ?? null
+  )
 }
 
 /** The tags in Confluent's option `field_meta`. */

@@ -23,13 +23,15 @@ export function messageOf(type: protobuf.Type): ProtoMessage {
     field: fields.map((field) => fieldOf(type, field, oneofs)),
     // Records refer to messages by index. Clients disagree on counting map entry messages, so those come last.
     nestedType: [
-      ...type.nestedArray.filter((one) => one instanceof protobuf.Type).map(messageOf),
+      ...type.nestedArray.filter((nested) => nested instanceof protobuf.Type).map(messageOf),
       ...fields.filter((field) => field instanceof protobuf.MapField).map(entryOf),
     ],
-    enumType: type.nestedArray.filter((one) => one instanceof protobuf.Enum).map(enumOf),
+    enumType: type.nestedArray.filter((nested) => nested instanceof protobuf.Enum).map(enumOf),
     oneofDecl: oneofs.map(({ name }) => ({ name })),
-    reservedRange: reserved.flatMap((one) => (typeof one === 'string' ? [] : [{ start: one[0]!, end: one[1]! + 1 }])),
-    reservedName: reserved.filter((one) => typeof one === 'string'),
+    reservedRange: reserved.flatMap((reservation) =>
+      typeof reservation === 'string' ? [] : [{ start: reservation[0]!, end: reservation[1]! + 1 }],
+    ),
+    reservedName: reserved.filter((reservation) => typeof reservation === 'string'),
     options: optionsOf(type.options),
   }
 }
@@ -57,7 +59,9 @@ function fieldOf(parent: protobuf.Type, field: protobuf.Field, oneofs: readonly 
 /** Tags are a part of the schema: a client that gets it without them would not encrypt the field. */
 function withTags({ parsedOptions }: protobuf.Field, others: Options): Options {
   const options = (parsedOptions ?? []) as readonly Record<string, { readonly tags?: string | string[] } | undefined>[]
-  const tags = options.flatMap((one) => (one['(confluent.field_meta)'] ?? one['(.confluent.field_meta)'])?.tags ?? [])
+  const tags = options.flatMap(
+    (option) => (option['(confluent.field_meta)'] ?? option['(.confluent.field_meta)'])?.tags ?? [],
+  )
   return tags.length === 0 ? others : { ...others, fieldMeta: { tags } }
 }
 
@@ -110,12 +114,12 @@ export function enumOf({ name, values, options }: protobuf.Enum): ProtoEnum {
 export function serviceOf({ name, methodsArray }: protobuf.Service): ProtoService {
   return {
     name,
-    method: methodsArray.map((one) => ({
-      name: one.name,
-      inputType: one.resolvedRequestType?.fullName ?? one.requestType,
-      outputType: one.resolvedResponseType?.fullName ?? one.responseType,
-      clientStreaming: one.requestStream === true,
-      serverStreaming: one.responseStream === true,
+    method: methodsArray.map((method) => ({
+      name: method.name,
+      inputType: method.resolvedRequestType?.fullName ?? method.requestType,
+      outputType: method.resolvedResponseType?.fullName ?? method.responseType,
+      clientStreaming: method.requestStream === true,
+      serverStreaming: method.responseStream === true,
     })),
   }
 }

@@ -7,7 +7,8 @@ const enumeration = (name: string, first: string, others: string): string =>
 
 const message = (name: string, ...fields: readonly string[]): string => `message ${name} { ${numbered(fields)} }`
 
-const numbered = (fields: readonly string[]): string => fields.map((field, at) => `${field} = ${at + 1};`).join(' ')
+const numbered = (fields: readonly string[]): string =>
+  fields.map((field, index) => `${field} = ${index + 1};`).join(' ')
 
 const google = (text: string, ...imports: readonly string[]): string =>
   `syntax = "proto3"; package google.type; ${imports.map((path) => `import "${path}";`).join(' ')} ${text}`

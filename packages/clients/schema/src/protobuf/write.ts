@@ -30,9 +30,9 @@ export function writeProto(file: ProtoFile): string {
     [`syntax = "${isProto3 ? 'proto3' : 'proto2'}";`, ...(file.package === '' ? [] : [`package ${file.package};`])],
     file.dependency.map((path) => `import "${path}";`),
     optionLines(file.options),
-    ...file.messageType.map((one) => messageLines(one, scope)),
+    ...file.messageType.map((message) => messageLines(message, scope)),
     ...file.enumType.map(enumLines),
-    ...file.service.map((one) => serviceLines(one, scope)),
+    ...file.service.map((service) => serviceLines(service, scope)),
   ]
   return `${blocks
     .filter((lines) => lines.length > 0)
@@ -49,8 +49,8 @@ function messageLines(message: ProtoMessage, outer: Scope): string[] {
     if (oneof === null) return [fieldLine(message, field, scope)]
     if (oneofs.has(oneof)) return []
     oneofs.add(oneof)
-    const members = message.field.filter((one) => oneofOf(message, one) === oneof)
-    return [`oneof ${oneof} {`, ...indented(members.map((one) => fieldLine(message, one, scope))), '}']
+    const members = message.field.filter((member) => oneofOf(message, member) === oneof)
+    return [`oneof ${oneof} {`, ...indented(members.map((member) => fieldLine(message, member, scope))), '}']
   })
   const reserved = [
     ...message.reservedRange.map(({ start, end }) => (end === start + 1 ? `${start}` : `${start} to ${end - 1}`)),
@@ -58,11 +58,11 @@ function messageLines(message: ProtoMessage, outer: Scope): string[] {
   ]
   return block(`message ${message.name}`, [
     ...optionLines(message.options),
-    ...reserved.map((one) => `reserved ${one};`),
+    ...reserved.map((reservation) => `reserved ${reservation};`),
     ...fields,
     ...message.nestedType
       .filter(({ options }) => options?.['mapEntry'] !== true)
-      .flatMap((one) => messageLines(one, scope)),
+      .flatMap((nested) => messageLines(nested, scope)),
     ...message.enumType.flatMap(enumLines),
   ])
 }
@@ -70,7 +70,9 @@ function messageLines(message: ProtoMessage, outer: Scope): string[] {
 function fieldLine(message: ProtoMessage, field: ProtoField, scope: Scope): string {
   const entry = mapEntry(message, field)
   const type =
-    entry === null ? typeText(field, scope) : `map<${entry.field.map((one) => typeText(one, scope)).join(', ')}>`
+    entry === null
+      ? typeText(field, scope)
+      : `map<${entry.field.map((entryField) => typeText(entryField, scope)).join(', ')}>`
   const isInOneof = oneofOf(message, field) !== null
   const isOptional = field.label === LABEL.optional && !isInOneof && (field.proto3Optional === true || !scope.isProto3)
   const isRepeated = entry === null && field.label === LABEL.repeated
@@ -99,16 +101,20 @@ function relative(typeName: string, { package: own, nested }: Scope): string {
 }
 
 function enumLines({ name, value, options }: ProtoEnum): string[] {
-  return block(`enum ${name}`, [...optionLines(options), ...value.map((one) => `${one.name} = ${one.number};`)])
+  return block(`enum ${name}`, [
+    ...optionLines(options),
+    ...value.map((symbol) => `${symbol.name} = ${symbol.number};`),
+  ])
 }
 
 function serviceLines({ name, method }: ProtoService, scope: Scope): string[] {
-  const type = (isStream: boolean, one: string): string => `(${isStream ? 'stream ' : ''}${relative(one, scope)})`
+  const type = (isStream: boolean, typeName: string): string =>
+    `(${isStream ? 'stream ' : ''}${relative(typeName, scope)})`
   return block(
     `service ${name}`,
     method.map(
-      (one) =>
-        `rpc ${one.name} ${type(one.clientStreaming, one.inputType)} returns ${type(one.serverStreaming, one.outputType)};`,
+      (method) =>
+        `rpc ${method.name} ${type(method.clientStreaming, method.inputType)} returns ${type(method.serverStreaming, method.outputType)};`,
     ),
   )
 }

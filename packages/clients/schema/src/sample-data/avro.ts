@@ -26,8 +26,8 @@ export function avroGenerator(type: Avro): (sampler: Sampler) => unknown {
 function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position): unknown {
   sampler.count(position, type.kind === 'fixed' ? type.size : 0)
   const entries = (inner: Avro): unknown[] =>
-    Array.from({ length: sizeOf(inner, sizes) > MAX_NODES ? 0 : sampler.entries(position) }, (_, at) =>
-      generate(sampler, sizes, inner, entryOf(position, at)),
+    Array.from({ length: sizeOf(inner, sizes) > MAX_NODES ? 0 : sampler.entries(position) }, (_, index) =>
+      generate(sampler, sizes, inner, entryOf(position, index)),
     )
   if (type.kind === 'record') {
     if (!sizes.has(type) && position.ancestors.includes(type)) {
@@ -47,7 +47,7 @@ function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position
   }
   if (type.kind === 'array') return entries(type.items)
   if (type.kind === 'map') {
-    return Object.fromEntries(entries(type.values).map((one) => [plausibleText(sampler, ROOT), one]))
+    return Object.fromEntries(entries(type.values).map((value) => [plausibleText(sampler, ROOT), value]))
   }
   if (type.kind !== 'enum') return samplePrimitive(sampler, type, position)
   if (type.symbols.length === 0) throw new SampleDataError(position, 'is an enum without symbols')

@@ -51,9 +51,9 @@ export function sampleNumber(
   // In draft 4, these keywords are true or false.
   const isLowOpen = above.includes(low) || valuesOf(views, 'exclusiveMinimum').includes(true)
   const isHighOpen = below.includes(high) || valuesOf(views, 'exclusiveMaximum').includes(true)
-  const steps = [...new Set(numbersOf(views, 'multipleOf'))].filter((one) => one > 0)
+  const steps = [...new Set(numbersOf(views, 'multipleOf'))].filter((factor) => factor > 0)
   const fractionalStep = high > low ? Math.min(0.01, 10 ** Math.floor(Math.log10((high - low) / 10))) : 0
-  const step = steps.length > 0 ? steps.reduce((all, one) => all * one) : isInteger ? 1 : fractionalStep
+  const step = steps.length > 0 ? steps.reduce((all, step) => all * step) : isInteger ? 1 : fractionalStep
   if (step === 0) return low
   // The values below are in multiples of `step`.
   const first = isLowOpen ? Math.floor(roundOff(low / step)) + 1 : Math.ceil(roundOff(low / step))

@@ -35,7 +35,9 @@ function generate(sampler: Sampler, views: readonly View[], position: Position):
       for (const view of views) collectConstraints(attempt, view)
       const value = generateCandidate(attempt)
       const work = { left: MAX_CONDITIONS }
-      const violation = views.map((view) => viewViolation(view, value, position.path, work)).find((one) => one !== null)
+      const violation = views
+        .map((view) => viewViolation(view, value, position.path, work))
+        .find((result) => result !== null)
       if (violation === undefined) return value
       failure ??= new SampleDataError(position, `has conditions that no generated value satisfied (${violation})`)
     } catch (error) {
@@ -102,7 +104,12 @@ function generateCandidate(attempt: Attempt): unknown {
       return sampleText(sampler, typed, position)
     case 'integer':
     case 'number':
-      return sampleNumber(sampler, typed, position, kind === 'integer' || named.some((one) => one.kind === 'integer'))
+      return sampleNumber(
+        sampler,
+        typed,
+        position,
+        kind === 'integer' || named.some((candidate) => candidate.kind === 'integer'),
+      )
     case 'array':
       return sampleArray(attempt, typed)
     case 'object':

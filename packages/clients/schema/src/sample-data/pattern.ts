@@ -59,7 +59,7 @@ export function textForPattern(sampler: Sampler, pattern: string, position: Posi
 function character(sampler: Sampler, token: string): Fragment {
   if (/^(?:[$^]|\\[bBAz])$/.test(token)) return () => ''
   if (!/^[[.\\]/.test(token)) return () => token
-  const groups = ALPHABETS.map((alphabet) => alphabet.split('').filter((one) => matches(token, one)))
+  const groups = ALPHABETS.map((alphabet) => alphabet.split('').filter((character) => matches(token, character)))
   const fitting = groups.find((found) => found.length > 0)
   // A class outside both alphabets, such as `[äöü]`, falls back to its first character.
   return () => sampler.oneOf(fitting ?? [token.charAt(1)])

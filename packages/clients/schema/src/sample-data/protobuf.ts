@@ -65,11 +65,14 @@ function sampleField(
   position: Position,
 ): unknown {
   if (field.label !== LABEL.repeated) return sampleElement(sampler, parsed, field, position)
-  const positions = Array.from({ length: sampler.entries(position) }, (_, at) => entryOf(position, at))
+  const positions = Array.from({ length: sampler.entries(position) }, (_, index) => entryOf(position, index))
   const [key, value] = mapEntry(message, field)?.field ?? []
-  if (key === undefined) return positions.map((one) => sampleElement(sampler, parsed, field, one))
+  if (key === undefined) return positions.map((position) => sampleElement(sampler, parsed, field, position))
   return Object.fromEntries(
-    positions.map((one) => [sampleElement(sampler, parsed, key, ROOT), sampleElement(sampler, parsed, value!, one)]),
+    positions.map((position) => [
+      sampleElement(sampler, parsed, key, ROOT),
+      sampleElement(sampler, parsed, value!, position),
+    ]),
   )
 }
 

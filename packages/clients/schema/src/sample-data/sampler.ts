@@ -126,13 +126,13 @@ export function fieldOf(position: Position, name: string): Position {
 }
 
 /** Singularizes the field name (`emails` to `email`), and gives each entry a different persona. */
-export function entryOf(position: Position, at: number): Position {
+export function entryOf(position: Position, index: number): Position {
   const words = position.words.replace(/ies$/, 'y').replace(/(?<=ss)es$|(?<![su])s$/, '')
   return {
     ...position,
-    path: `${position.path}[${at}]`,
+    path: `${position.path}[${index}]`,
     words,
-    personaSeed: position.personaSeed + at,
+    personaSeed: position.personaSeed + index,
     depth: position.depth + 1,
   }
 }

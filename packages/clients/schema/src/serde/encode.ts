@@ -60,7 +60,7 @@ export function messageNamed(
   messages: readonly ProtoMessage[],
   name: string | undefined,
 ): { readonly message: ProtoMessage; readonly path: readonly number[] } | undefined {
-  const all = messages.map((message, at) => ({ message, path: [at] }))
+  const all = messages.map((message, index) => ({ message, path: [index] }))
   for (const { message, path } of all) {
     if (name === undefined || message.name === name) return { message, path }
     for (const [at, nested] of message.nestedType.entries()) all.push({ message: nested, path: [...path, at] })

@@ -95,7 +95,7 @@ function whyNoJsonSchema(schema: unknown): string | null {
   if (!isPlainObject(schema)) return schema === undefined ? 'none was given' : 'this is not a plain object'
   if (!KEYWORDS.some((name) => name in schema)) return 'this object has no keyword such as "type" or "properties"'
   const { type = [] } = schema as { readonly type?: unknown }
-  if (![type].flat().every((one) => TYPES.includes(one))) {
+  if (![type].flat().every((name) => TYPES.includes(name))) {
     return type === 'record' ? 'this is an Avro schema: use avro()' : 'its "type" is not a JSON Schema type'
   }
   return hasOnlyJson(schema) ? null : "this object contains a function or a validation library's schema"

@@ -228,7 +228,7 @@ export class RegistryClient {
     if (cached?.state === state) return cached.versions
     const earlier: (StoredVersion | null)[] = []
     for (const number of numbers.slice(0, -1)) earlier.push(await load(number))
-    const versions = [...earlier, last].filter((one) => one !== null)
+    const versions = [...earlier, last].filter((version) => version !== null)
     this.#histories.set(subject, { state, versions })
     return versions
   }
@@ -255,7 +255,9 @@ export class RegistryClient {
       const named = Array.from(referenced, ([name, one]) => ({ name, schema: one.schema }))
       const metadata = stored.metadata ?? undefined
       const ruleSet = stored.ruleSet ?? undefined
-      const hasReferencedTags = [...referenced.values()].some((one) => hasTags(one.schema, one.metadata))
+      const hasReferencedTags = [...referenced.values()].some((reference) =>
+        hasTags(reference.schema, reference.metadata),
+      )
       return {
         schemaType,
         schema: format.parse(schema, named, true),

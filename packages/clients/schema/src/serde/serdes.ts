@@ -48,7 +48,7 @@ export function protobuf<T extends object>(
   const { messageType } = parsed.parsed.file
   const { message = messageType[0]?.name ?? '' } = options
   const indexes = pathTo(messageType, message.split('.'))
-  const found = indexes.reduce((one: Pick<ProtoMessage, 'nestedType'>, at) => one.nestedType[at]!, {
+  const found = indexes.reduce((parent: Pick<ProtoMessage, 'nestedType'>, index) => parent.nestedType[index]!, {
     nestedType: messageType,
   })
   return serde(options, {
@@ -61,7 +61,7 @@ export function protobuf<T extends object>(
 }
 
 function pathTo(messages: readonly ProtoMessage[], [name, ...rest]: readonly string[]): number[] {
-  const at = messages.findIndex((one) => one.name === name)
+  const at = messages.findIndex((message) => message.name === name)
   if (at === -1) throw new SchemaError('INVALID_USAGE', `the .proto file does not define message "${name}"`)
   return rest.length === 0 ? [at] : [at, ...pathTo(messages[at]!.nestedType, rest)]
 }

@@ -139,16 +139,16 @@ function throwNotRoundTrippable(): never {
 }
 
 /** Deep equality. A missing property is the same as an undefined one. */
-function isDeepEqual(one: unknown, other: unknown): boolean {
-  if (one === other) return true
-  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false
-  if (isPlainObject(one) && isPlainObject(other)) return hasSameProperties(one, other)
-  if (one.constructor !== other.constructor) return false
-  if (one instanceof Map || one instanceof Set) return isDeepEqual([...one], [...(other as Set<unknown>)])
-  return 'toJSON' in one ? stringifyJson(one) === stringifyJson(other) : hasSameProperties(one, other)
+function isDeepEqual(value: unknown, other: unknown): boolean {
+  if (value === other) return true
+  if (typeof value !== 'object' || typeof other !== 'object' || value === null || other === null) return false
+  if (isPlainObject(value) && isPlainObject(other)) return hasSameProperties(value, other)
+  if (value.constructor !== other.constructor) return false
+  if (value instanceof Map || value instanceof Set) return isDeepEqual([...value], [...(other as Set<unknown>)])
+  return 'toJSON' in value ? stringifyJson(value) === stringifyJson(other) : hasSameProperties(value, other)
 }
 
-function hasSameProperties(one: object, other: object): boolean {
-  const [left, right] = [one, other] as Record<string, unknown>[]
-  return Object.keys({ ...one, ...other }).every((name) => isDeepEqual(left![name], right![name]))
+function hasSameProperties(value: object, other: object): boolean {
+  const [left, right] = [value, other] as Record<string, unknown>[]
+  return Object.keys({ ...value, ...other }).every((name) => isDeepEqual(left![name], right![name]))
 }

@@ -36,9 +36,9 @@ export function toJsonSchema(schema: Schema, options: JsonOptions): JsonObject {
 
 function shapeOf(schema: Schema, options: JsonOptions): JsonObject {
   const object = (fields: NonNullable<Schema['fields']>): JsonObject => {
-    const properties = fields.map((field, at) => [
+    const properties = fields.map((field, index) => [
       field.name,
-      { ...toJsonSchema(field.schema, options), 'connect.index': at },
+      { ...toJsonSchema(field.schema, options), 'connect.index': index },
     ])
     return { type: 'object', properties: Object.fromEntries(properties) }
   }

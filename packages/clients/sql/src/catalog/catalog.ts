@@ -93,7 +93,7 @@ export class Catalog {
   queriesOf(name: string): { readonly readers: PersistentQuery[]; readonly writers: PersistentQuery[] } {
     const all = [...this.queries.values()]
     return {
-      readers: all.filter(({ sources }) => sources.some((one) => one.name === name && one.statement !== '')),
+      readers: all.filter(({ sources }) => sources.some((source) => source.name === name && source.statement !== '')),
       writers: all.filter(({ sink }) => sink.name === name),
     }
   }
@@ -157,7 +157,7 @@ export class Catalog {
     replaced?: PersistentQuery,
   ): string | null {
     const duplicate = [...this.queries.values()].find(
-      (one) => one !== replaced && (one.id === id || one.applicationId === applicationId),
+      (query) => query !== replaced && (query.id === id || query.applicationId === applicationId),
     )
     if (duplicate !== undefined) {
       return duplicate.id === id ? `query ${id} already exists` : `this query is already running as ${duplicate.id}`

@@ -99,7 +99,7 @@ async function refuseChangedJoinMode(
   if (sources.length === 1 || sources[0]!.kind !== 'stream') return
   const topics = new Set((await runner.admin().topics.list()).map(({ name }) => name))
   const hasStore = (store: string): boolean =>
-    sources.some((_, at) => topics.has(`${applicationId}-join-${at}-${store}-changelog`))
+    sources.some((_, index) => topics.has(`${applicationId}-join-${index}-${store}-changelog`))
   const hasState = { current: hasStore('owners'), temporal: hasStore('histories') }
   const mode = joinsCurrentRows === true ? 'current' : 'temporal'
   const otherMode = mode === 'current' ? 'temporal' : 'current'
@@ -195,7 +195,9 @@ async function dropCommand(
     throw new SqlError(`${source.name} is read-only, so its topic cannot be deleted`)
   }
   if (deletesTopic && source !== undefined) await refuseControlTopic(source.topic, environment)
-  const other = [...catalog.sources.values()].find((one) => one !== source && one.topic === source?.topic)
+  const other = [...catalog.sources.values()].find(
+    (candidate) => candidate !== source && candidate.topic === source?.topic,
+  )
   if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} uses the same topic. Drop it first`)
   return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
 }
@@ -260,10 +262,10 @@ async function planInsert(
   const columnsMatch =
     actual.length === expected.length &&
     actual.every(
-      ({ name, role, type }, at) =>
-        name.toUpperCase() === expected[at]!.name.toUpperCase() &&
-        role === expected[at]!.role &&
-        isAssignable(type, expected[at]!.type),
+      ({ name, role, type }, index) =>
+        name.toUpperCase() === expected[index]!.name.toUpperCase() &&
+        role === expected[index]!.role &&
+        isAssignable(type, expected[index]!.type),
     )
   if (isTyped(sink) && !columnsMatch) {
     const formatColumns = (all: typeof actual): string =>
@@ -360,11 +362,11 @@ async function ensureTopic(
   const { topic: name, kind, window } = source
   const all = await topics.list({ internal: true })
   const partitionCount = (topic: string | undefined): number | undefined =>
-    all.find((one) => one.name === topic)?.partitions.length
+    all.find((candidate) => candidate.name === topic)?.partitions.length
   const expected = integerProperty(properties, 'PARTITIONS', 1)
   const replicationFactor = integerProperty(properties, 'REPLICAS', 1)
   const retentionMs = integerProperty(properties, 'RETENTION_MS', -1)
-  const existing = all.find((one) => one.name === name)
+  const existing = all.find((candidate) => candidate.name === name)
   const configs = {
     'cleanup.policy':
       properties['CLEANUP_POLICY'] ?? (kind === 'stream' ? 'delete' : window === null ? 'compact' : 'compact,delete'),

@@ -29,7 +29,7 @@ export async function declareSource(create: Create, statement: string, registry:
   const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
   const value = parseEncoding(properties, 'VALUE', null)
   const inferColumns = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
-    const hasColumns = create.columns.some((one) => one.role === role)
+    const hasColumns = create.columns.some((column) => column.role === role)
     const isPinned = encoding.schemaId !== undefined
     if (hasColumns && isPinned) {
       throw new SqlError(
@@ -80,7 +80,7 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
   const key = parseEncoding(properties, 'KEY', first.key)
   const name = isTyped(first) ? declaredName(create.name) : create.name.text
   if (isTyped({ key })) checkKey(plan)
-  const keys = plan.keyNames.flatMap((one) => plan.columns.filter((column) => column.name === one))
+  const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
   // The window bounds of a windowed source remain in the key.
   const values = plan.columns.filter(
     ({ role, name }) => role === 'value' && !(first.window && /^WINDOW(?:START|END)$/.test(name)),
@@ -109,7 +109,7 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
 
 /** As in ksqlDB, a persistent query must select all its key columns. */
 export function checkKey({ keyNames, keyLabels, kind }: QueryPlan): void {
-  const missing = keyLabels.filter((_, at) => keyNames[at] === null)
+  const missing = keyLabels.filter((_, index) => keyNames[index] === null)
   if (missing.length > 0) {
     throw new SqlError(`the SELECT list must include the result's key, ${missing.join(' and ')}`)
   }
@@ -122,7 +122,7 @@ function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Creat
   const { columns, topic } = source
   if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`invalid topic name "${topic}". Set KAFKA_TOPIC`)
   for (const [at, { name, type, role, header }] of columns.entries()) {
-    if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`duplicate column name ${name}`)
+    if (columns.findIndex((column) => column.name === name) < at) throw new SqlError(`duplicate column name ${name}`)
     if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_')) {
       throw new SqlError(`${name} is a reserved system column. Rename the column`)
     }

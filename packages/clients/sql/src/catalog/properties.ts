@@ -53,7 +53,7 @@ export function integerProperty(properties: Properties, name: string, min: numbe
 /** Parses the key or value format and its settings, defaulting to `inherited`. */
 export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inherited: Encoding | null): Encoding {
   const specified = (properties[`${part}_FORMAT`] ?? properties['FORMAT'])?.toUpperCase()
-  const format = specified === undefined ? inherited?.format : FORMATS.find((one) => one === specified)
+  const format = specified === undefined ? inherited?.format : FORMATS.find((candidate) => candidate === specified)
   if (format === undefined) {
     throw new SqlError(`the WITH clause must set ${part}_FORMAT to one of ${FORMATS.join(', ')}`)
   }
@@ -162,7 +162,7 @@ export function parseTimestampColumn(properties: Properties, columns: readonly C
   if (name === undefined && pattern === null) return null
   const column = findByName(columns, name?.replaceAll('`', '') ?? '')
   if (column === undefined) {
-    throw new SqlError(`TIMESTAMP must name one of the columns ${columns.map((one) => one.name).join(', ')}`)
+    throw new SqlError(`TIMESTAMP must name one of the columns ${columns.map((column) => column.name).join(', ')}`)
   }
   const { kind } = column.type
   if (pattern === null ? kind !== 'BIGINT' && kind !== 'TIMESTAMP' : kind !== 'STRING') {
@@ -174,7 +174,7 @@ export function parseTimestampColumn(properties: Properties, columns: readonly C
 
 export function parseWindowType({ WINDOW_TYPE: specified, WINDOW_SIZE: size }: Properties): Source['window'] {
   if (specified === undefined && size === undefined) return null
-  const type = (['tumbling', 'hopping', 'session'] as const).find((one) => one === specified?.toLowerCase())
+  const type = (['tumbling', 'hopping', 'session'] as const).find((candidate) => candidate === specified?.toLowerCase())
   if (type === undefined || (type === 'session') !== (size === undefined)) {
     throw new SqlError("WINDOW_TYPE must be 'session', or 'tumbling' or 'hopping' with a WINDOW_SIZE such as '1 hour'")
   }

@@ -30,8 +30,8 @@ export function upgradedSources(query: PersistentQuery, select: Select, current:
   })
   const problem = describeChange([trait(query.sources)], [trait(current)])
   if (problem !== null) throw upgradeError(query, problem)
-  return current.map((source, at) => {
-    const { columns } = query.sources[at]!
+  return current.map((source, index) => {
+    const { columns } = query.sources[index]!
     const names = new Set(columns.map(({ name }) => name))
     const added = source.columns.filter(({ name }) => !names.has(name))
     // The state was computed with the types of the first sample, which a later sample must not change.
@@ -71,7 +71,7 @@ function traitsOf({ statement, sources, joinsCurrentRows }: PersistentQuery): Tr
   const clause = (name: string, expressions: readonly Expression[]): Trait => ({
     name,
     text: expressions.map(({ text }) => `\`${text}\``).join(', '),
-    identity: withStepLimit(() => JSON.stringify(expressions.map((one) => identity(one, scope)))),
+    identity: withStepLimit(() => JSON.stringify(expressions.map((expression) => identity(expression, scope)))),
   })
   // To retract a row, these queries evaluate the filter on its old value again, and need the same result as before.
   const retracts = sources[0]!.kind === 'table' && joins.length + groupBy.length + aggregates.size > 0

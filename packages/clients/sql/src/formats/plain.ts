@@ -43,8 +43,8 @@ export function fromDelimited(text: string, fields: readonly Field[], delimiter:
   if (cells.length !== fields.length || isQuoted) {
     throw new BadRecord(`the DELIMITED record must have ${fields.length} fields`)
   }
-  return cells.map((cell, at) => {
-    const { kind } = fields[at]!.type
+  return cells.map((cell, index) => {
+    const { kind } = fields[index]!.type
     if (cell === '') return null
     if (kind === 'BOOLEAN' && /^(?:true|false)$/i.test(cell)) return /^t/i.test(cell)
     return /^(?:DATE|TIME)/.test(kind) && /^-?\d+$/.test(cell) ? Number(cell) : cell

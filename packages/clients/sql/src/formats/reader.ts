@@ -95,7 +95,7 @@ function readKeyColumns(
   if (bytes === null || columns.length === 0) return columns.map(() => null)
   return after(readColumns(source, 'key', columns, bytes, headers, reader), (values) => {
     const key = columns.map(({ name }) => values?.[name] ?? null)
-    if (source.kind === 'table' && key.every((one) => one === null)) throw new BadRecord('a table row has a null key')
+    if (source.kind === 'table' && key.every((part) => part === null)) throw new BadRecord('a table row has a null key')
     return key
   })
 }
@@ -117,7 +117,7 @@ function readColumns(
   const all = (values: readonly Value[]): JsonObject =>
     objectOf(
       columns,
-      columns.map(({ name, type }, at) => coerce(values[at]!, type, name)),
+      columns.map(({ name, type }, index) => coerce(values[index]!, type, name)),
     )
   const maskedRow = (): JsonObject => all(columns.map(() => MASKED))
   const unwrap = unwrapperFor(source[part])

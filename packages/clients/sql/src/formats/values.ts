@@ -36,7 +36,7 @@ export function avroValue(value: Value, given: Avro): unknown {
   const unit = timeUnitOf(avro)
   if (value === null || typeof value !== 'object') return value
   if ('nanos' in value && typeof value.nanos === 'bigint' && unit !== null) return (value as Time).nanos / unit[1]
-  if (avro.kind === 'array' && Array.isArray(value)) return value.map((one: Value) => avroValue(one, avro.items))
+  if (avro.kind === 'array' && Array.isArray(value)) return value.map((value: Value) => avroValue(value, avro.items))
   if (avro.kind === 'array' && isObject(value)) {
     const item = withoutNull(avro.items)
     const entry = item.kind === 'record' ? entryOf(item.fields) : null
@@ -58,7 +58,7 @@ export function avroValue(value: Value, given: Avro): unknown {
 export function jsonValue(value: Value, type: SqlType = ANY): Value {
   if (value instanceof Time) return value.kind === 'date' ? value.ms / DAY_MS : value.ms
   if (Buffer.isBuffer(value)) return value.toString('base64')
-  if (Array.isArray(value)) return value.map((one: Value) => jsonValue(one, itemOf(type)))
+  if (Array.isArray(value)) return value.map((value: Value) => jsonValue(value, itemOf(type)))
   if (!isObject(value)) return value
   if (type.kind === 'ARRAY') return jsonValue(entryList(value, 'string'), type)
   const object: Record<string, Value> = {}
@@ -77,8 +77,8 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
   if (value instanceof Time) return timeMessage(value.kind, value.date, Number(value.as('time').nanos % 1_000_000_000n))
   // A primitive in place of a message is the content of a wrapper.
   if (!isObject(value)) return value === null ? null : { value }
-  const single = (one: Value, { type, typeName }: ProtoField): unknown =>
-    TYPES[type] === 'message' ? protobufValue(one, parsed, parsed.message(typeName!)!) : one
+  const single = (value: Value, { type, typeName }: ProtoField): unknown =>
+    TYPES[type] === 'message' ? protobufValue(value, parsed, parsed.message(typeName!)!) : value
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => {
       const field = findByName(message.field, name)

@@ -34,13 +34,13 @@ export async function writerFor(source: Source, registry: RegistryClient, autoRe
   ): Awaitable<Buffer | null> => {
     if (source.key.format !== 'AUTO') {
       // As in ksqlDB, several null columns still form a key, unless they come from a record without one.
-      const isNull = key.every((one) => one === null) && (key.length < 2 || id === null)
+      const isNull = key.every((part) => part === null) && (key.length < 2 || id === null)
       return after(isNull ? null : encodeKey(key), (bytes) =>
         bytes && source.window && window ? withWindow(bytes, window, source.window.type) : bytes,
       )
     }
     if (id !== undefined) return id === null ? null : Buffer.from(id, 'latin1')
-    const text = topologyKey === undefined && key.some((one) => one !== null) ? keyOf(key) : (topologyKey ?? null)
+    const text = topologyKey === undefined && key.some((part) => part !== null) ? keyOf(key) : (topologyKey ?? null)
     return text === null ? null : Buffer.from(keyData(text))
   }
   const valueOfRow = (row: JsonObject): ReturnType<Encode> =>
@@ -62,7 +62,7 @@ async function encoder(
   const type = isUnwrapped ? columns[0]!.type : structOf(columns)
   const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, target, encoding, type)
   return (rawValues) => {
-    const values = columns.map((column, at) => coerce(rawValues[at] ?? null, column.type, column.name))
+    const values = columns.map((column, index) => coerce(rawValues[index] ?? null, column.type, column.name))
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : objectOf(columns, values)

@@ -167,14 +167,14 @@ export function aggregateNamed(name: string): readonly [AggregateFactory, option
 
 export const aggregateNames: readonly string[] = [...aggregates.keys()].filter((name) => !name.includes(' '))
 
-function mergeSums(one: Sum, other: Sum): Sum {
-  const exact = exactSum(one[0], other[0])
-  const count = one[3] + other[3]
-  if (one[1] === null && other[1] === null) return [exact, null, 0, count]
-  const [left, right] = [one[1] ?? 0, other[1] ?? 0]
+function mergeSums(first: Sum, second: Sum): Sum {
+  const exact = exactSum(first[0], second[0])
+  const count = first[3] + second[3]
+  if (first[1] === null && second[1] === null) return [exact, null, 0, count]
+  const [left, right] = [first[1] ?? 0, second[1] ?? 0]
   const float = left + right
   const roundingError = Math.abs(left) >= Math.abs(right) ? left - float + right : right - float + left
-  return [exact, float, Number.isFinite(float) ? one[2] + other[2] + roundingError : 0, count]
+  return [exact, float, Number.isFinite(float) ? first[2] + second[2] + roundingError : 0, count]
 }
 
 /** Always exact, even if a sum has grown beyond 15 digits. */

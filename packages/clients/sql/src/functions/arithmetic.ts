@@ -23,7 +23,7 @@ const FLOAT_OPERATORS: Readonly<Record<Operator, (left: number, right: number) =
 
 export function operation(operator: Operator, left: SqlType, right: SqlType): Operation {
   if (left.kind === 'DOUBLE' || right.kind === 'DOUBLE') {
-    return { type: DOUBLE, run: (one, other) => FLOAT_OPERATORS[operator](Number(one), Number(other)) }
+    return { type: DOUBLE, run: (left, right) => FLOAT_OPERATORS[operator](Number(left), Number(right)) }
   }
   if (isInteger(left) && isInteger(right)) {
     const type = left.kind === 'BIGINT' || right.kind === 'BIGINT' ? BIGINT : INTEGER

@@ -84,7 +84,7 @@ function toBytes(text: string, name: string): Buffer {
 }
 
 function encodingOf(name: string): BufferEncoding {
-  const found = (['hex', 'utf8', 'ascii', 'base64'] as const).find((one) => one === name.toLowerCase())
+  const found = (['hex', 'utf8', 'ascii', 'base64'] as const).find((encoding) => encoding === name.toLowerCase())
   if (found === undefined) throw new SqlError(`unknown encoding '${name}'. Use hex, utf8, ascii or base64`)
   return found
 }

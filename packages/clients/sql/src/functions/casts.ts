@@ -21,7 +21,7 @@ export function cast(value: Value, from: SqlType, to: SqlType, format: typeof te
   if (to.kind === 'STRING') return format(value, from)
   if (to.kind === 'BOOLEAN') return booleanOf(value)
   if (to.kind === 'ARRAY') {
-    return Array.isArray(value) ? value.map((one: Value) => cast(one, itemOf(from), to.item, format)) : null
+    return Array.isArray(value) ? value.map((value: Value) => cast(value, itemOf(from), to.item, format)) : null
   }
   if (to.kind === 'BYTES') return Buffer.isBuffer(value) ? value : null
   if (!isObject(value)) return null
@@ -40,12 +40,15 @@ export function cast(value: Value, from: SqlType, to: SqlType, format: typeof te
 }
 
 /** Throws SqlError for a cast to or from a nested type or bytes that would turn every value into null. */
-export function checkCast(from: SqlType, to: SqlType, at: number): void {
+export function checkCast(from: SqlType, to: SqlType, position: number): void {
   const shapeOf = (type: SqlType): string =>
     type.kind === 'ARRAY' || type.kind === 'BYTES' ? type.kind : isNested(type) ? 'object' : 'scalar'
   if (from.kind === 'ANY' || to.kind === 'STRING' || shapeOf(from) === shapeOf(to)) return
   const advice = to.kind === 'BYTES' ? '. Use to_bytes' : '. To parse JSON, use json_items or json_records'
-  throw new SqlError(`${typeText(from)} cannot be cast to ${typeText(to)}${from.kind === 'STRING' ? advice : ''}`, at)
+  throw new SqlError(
+    `${typeText(from)} cannot be cast to ${typeText(to)}${from.kind === 'STRING' ? advice : ''}`,
+    position,
+  )
 }
 
 function number(value: Value, to: SqlType): Value {

@@ -29,8 +29,13 @@ export const collectionFunctions: Functions = {
     (...items) => items,
   ),
   map: defineVariadic(
-    (types) => ({ kind: 'MAP', key: types[0] ?? STRING, item: commonArgType(types.filter((_, at) => at % 2 === 1)) }),
-    (...all) => Object.fromEntries(all.flatMap((key, at) => (at % 2 === 0 ? [[asText(key), all[at + 1]!]] : []))),
+    (types) => ({
+      kind: 'MAP',
+      key: types[0] ?? STRING,
+      item: commonArgType(types.filter((_, index) => index % 2 === 1)),
+    }),
+    (...all) =>
+      Object.fromEntries(all.flatMap((key, index) => (index % 2 === 0 ? [[asText(key), all[index + 1]!]] : []))),
   ),
   /** Indexes start at 1. Negative indexes count from the end. */
   '[]': define(
@@ -50,23 +55,23 @@ export const collectionFunctions: Functions = {
   array_concat: define(
     ['array', 'array'],
     commonArgType,
-    (one, other) => (one && other ? [...one, ...other] : (one ?? other)),
+    (left, right) => (left && right ? [...left, ...right] : (left ?? right)),
     {
       acceptsNull: true,
     },
   ),
-  array_union: define(['array', 'array'], commonArgType, (one, other) => distinct([...one, ...other])),
-  array_intersect: define(['array', 'array'], firstArgType, (one, other) => distinct(one).filter(memberOf(other))),
-  array_except: define(['array', 'array'], firstArgType, (one, other) => {
-    const isInOther = memberOf(other)
-    return distinct(one).filter((item) => !isInOther(item))
+  array_union: define(['array', 'array'], commonArgType, (left, right) => distinct([...left, ...right])),
+  array_intersect: define(['array', 'array'], firstArgType, (left, right) => distinct(left).filter(memberOf(right))),
+  array_except: define(['array', 'array'], firstArgType, (left, right) => {
+    const isInOther = memberOf(right)
+    return distinct(left).filter((item) => !isInOther(item))
   }),
   array_remove: define(
     ['array', 'any'],
     firstArgType,
     (items, item) => {
       const removed = equalityKey(item)
-      return items && items.filter((one) => equalityKey(one) !== removed)
+      return items && items.filter((item) => equalityKey(item) !== removed)
     },
     { acceptsNull: true },
   ),
@@ -86,7 +91,7 @@ export const collectionFunctions: Functions = {
   array_sort: define(['array', 'text?'], firstArgType, (items, direction = 'asc') => {
     if (!/^(?:asc|desc)(?:ending)?$/i.test(direction)) throw new SqlError("the sort direction must be 'asc' or 'desc'")
     const sign = /^a/i.test(direction) ? 1 : -1
-    const sorted = items.filter((item) => item !== null).sort((one, other) => sign * order(one, other))
+    const sorted = items.filter((item) => item !== null).sort((left, right) => sign * order(left, right))
     return [...sorted, ...items.filter((item) => item === null)]
   }),
   slice: define(['array', 'number', 'number'], firstArgType, (items, from, to) =>
@@ -108,7 +113,8 @@ export const collectionFunctions: Functions = {
   as_map: define(
     ['array', 'array'],
     ([, values]) => mapOf(itemOf(values)),
-    (keys, values) => Object.fromEntries(keys.slice(0, values.length).map((key, at) => [asText(key), values[at]!])),
+    (keys, values) =>
+      Object.fromEntries(keys.slice(0, values.length).map((key, index) => [asText(key), values[index]!])),
   ),
   map_keys: define(['map'], arrayOf(STRING), (map) => Object.keys(map)),
   map_values: define(
@@ -116,7 +122,7 @@ export const collectionFunctions: Functions = {
     ([type]) => arrayOf(itemOf(type)),
     (map) => Object.values(map),
   ),
-  map_union: define(['map', 'map'], commonArgType, (one, other) => (one ?? other) && { ...one, ...other }, {
+  map_union: define(['map', 'map'], commonArgType, (left, right) => (left ?? right) && { ...left, ...right }, {
     acceptsNull: true,
   }),
   entries: define(
@@ -139,7 +145,7 @@ export function series(from: Numeric, to: Numeric, given: Numeric | undefined): 
   if (!(length >= 1 && length <= MAX_SERIES_LENGTH)) {
     throw new SqlError(`a generated series must reach its end within ${MAX_SERIES_LENGTH} steps`)
   }
-  return Array.from({ length }, (_, at) => seriesItem(from, step, at))
+  return Array.from({ length }, (_, index) => seriesItem(from, step, index))
 }
 
 function seriesItem(from: Numeric, step: Numeric, index: number): Value {

@@ -11,7 +11,7 @@ const acceptsNull = true
 export const comparisonFunctions: Functions = {
   not: define(['boolean'], BOOLEAN, (value) => !value),
   'is null': define(['any'], BOOLEAN, (value) => value === null, { acceptsNull }),
-  'is distinct': define(['any', 'any'], BOOLEAN, (one, other) => !isSame(one, other), { acceptsNull }),
+  'is distinct': define(['any', 'any'], BOOLEAN, (left, right) => !isSame(left, right), { acceptsNull }),
   coalesce: defineVariadic(commonArgType, (...values) => values.find((value) => value !== null) ?? null),
   nullif: define(['any', 'any'], firstArgType, (value, other) => (isSame(value, other) ? null : value), {
     acceptsNull,
@@ -22,8 +22,8 @@ export const comparisonFunctions: Functions = {
   as_value: define(['any'], firstArgType, (value) => value),
 }
 
-function isSame(one: Value, other: Value): boolean {
-  return one === null || other === null ? one === other : order(one, other) === 0
+function isSame(left: Value, right: Value): boolean {
+  return left === null || right === null ? left === right : order(left, right) === 0
 }
 
 /** The maximum if `sign` is 1, the minimum if it is -1. Ignores nulls. */

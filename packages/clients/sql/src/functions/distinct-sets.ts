@@ -60,8 +60,8 @@ export class DistinctSets {
   }
 
   /** Moves the smaller set into the larger one, which keeps the amortized work of session merges logarithmic. */
-  union(one: SetHandle, other: SetHandle): SetHandle {
-    const [smaller, larger] = one.size < other.size ? [one, other] : [other, one]
+  union(left: SetHandle, right: SetHandle): SetHandle {
+    const [smaller, larger] = left.size < right.size ? [left, right] : [right, left]
     const prefix = memberPrefix(smaller.id)
     let union = larger
     for (const key of this.#store.keys(prefix, smaller.size)) {

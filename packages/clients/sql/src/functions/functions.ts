@@ -59,8 +59,8 @@ export const listedFunctions: readonly { readonly name: string; readonly type: F
   ['SCALAR', 'AGGREGATE', 'TABLE'] as const
 ).flatMap((type) => NAMES_BY_TYPE[type].map((name) => ({ name: name.toUpperCase(), type })))
 
-export function unknownFunctionError(name: string, at: number): SqlError {
-  const similar = [...functionNames, ...aggregateNames].filter((one) => one.startsWith(name.slice(0, 2)))
+export function unknownFunctionError(name: string, position: number): SqlError {
+  const similar = [...functionNames, ...aggregateNames].filter((candidate) => candidate.startsWith(name.slice(0, 2)))
   const advice = similar.length === 0 ? '' : ` Similar functions: ${similar.join(', ')}.`
-  return new SqlError(`function ${name} does not exist.${advice} List functions with SHOW FUNCTIONS`, at)
+  return new SqlError(`function ${name} does not exist.${advice} List functions with SHOW FUNCTIONS`, position)
 }

@@ -46,7 +46,7 @@ export const jsonFunctions: Functions = {
     BOOLEAN,
     (json, target) =>
       itemsOf(json)
-        ?.map((one) => identityOf(one))
+        ?.map((item) => identityOf(item))
         .includes(identityOf(target)) ?? false,
     { acceptsNull: true },
   ),

@@ -15,9 +15,9 @@ export function jsonText(value: unknown): string {
 
 /** JSON as in ksqlDB's responses: bytes are base64, and timestamps have no `Z`. */
 export function ksqlText(value: unknown): string {
-  const change = (one: unknown): unknown => {
-    if (one instanceof Time) return String(one).replace(/Z$/, '')
-    return Buffer.isBuffer(one) ? one.toString('base64') : toJsonSafe(one)
+  const change = (item: unknown): unknown => {
+    if (item instanceof Time) return String(item).replace(/Z$/, '')
+    return Buffer.isBuffer(item) ? item.toString('base64') : toJsonSafe(item)
   }
   return JSON.stringify(mapLeaves(value, change))
 }
@@ -115,7 +115,7 @@ export const typedJson: Serde<unknown> = {
 
 /** A JSON string for equality tests. Decimals that differ only in scale yield the same string. */
 export function identityOf(value: Value): string {
-  return JSON.stringify(mapLeaves(value, (one) => toJsonSafe(one instanceof Decimal ? simplify(one) : one)))
+  return JSON.stringify(mapLeaves(value, (leaf) => toJsonSafe(leaf instanceof Decimal ? simplify(leaf) : leaf)))
 }
 
 /** Like `identityOf`, but ignores the order of map entries. `identityOf` cannot, because stored keys contain it. */

@@ -50,7 +50,7 @@ const top =
     return {
       ...listAggregate((all) =>
         prepare(all)
-          .toSorted((one, other) => order(other, one))
+          .toSorted((left, right) => order(right, left))
           .slice(0, size),
       ),
       type: arrayOf(type),
@@ -64,7 +64,7 @@ const topRows: AggregateFactory = (type, [count]) => {
   const keep = (rows: Items): Items =>
     rows
       .filter((row) => rank(row) !== null)
-      .sort((one, other) => order(rank(other), rank(one)))
+      .sort((left, right) => order(rank(right), rank(left)))
       .slice(0, size)
   return { ...listAggregate(keep), type: arrayOf(type) }
 }
@@ -123,7 +123,7 @@ export const listAggregates: Readonly<Record<string, readonly [AggregateFactory,
       type: arrayOf(type),
       acceptsNull: true,
       remove: (state, value) => {
-        const at = (state as Items).findLastIndex((one) => equalityKey(one) === equalityKey(value))
+        const at = (state as Items).findLastIndex((item) => equalityKey(item) === equalityKey(value))
         return at < 0 ? state : (state as Items).toSpliced(at, 1)
       },
     }),

@@ -25,8 +25,8 @@ export const mathFunctions: Functions = {
   round: define(['number', 'number?'], roundedType(true), (number, digits = 0) => round(number, Number(digits))),
   cot: defineUnary((angle) => 1 / Math.tan(angle)),
   ln: defineUnary(Math.log),
-  log: define(['number', 'number?'], DOUBLE, (one, other) =>
-    other === undefined ? Math.log(Number(one)) : logarithm(Number(one), Number(other)),
+  log: define(['number', 'number?'], DOUBLE, (first, second) =>
+    second === undefined ? Math.log(Number(first)) : logarithm(Number(first), Number(second)),
   ),
   power: define(['number', 'number'], DOUBLE, (base, exponent) => Number(base) ** Number(exponent)),
   atan2: define(['number', 'number'], DOUBLE, (y, x) => Math.atan2(Number(y), Number(x))),
@@ -81,7 +81,8 @@ function distance(lat1: Numeric, lon1: Numeric, lat2: Numeric, lon2: Numeric, un
       ? EARTH_RADIUS_MILES
       : 0
   if (radius === 0) throw new SqlError(`unknown unit '${unit}' for geo_distance. Use 'km' or 'miles'`)
-  const isBeyond = (limit: number, ...all: Numeric[]): boolean => all.some((one) => Math.abs(Number(one)) > limit)
+  const isBeyond = (limit: number, ...all: Numeric[]): boolean =>
+    all.some((degrees) => Math.abs(Number(degrees)) > limit)
   if (isBeyond(90, lat1, lat2) || isBeyond(180, lon1, lon2)) {
     throw new SqlError('latitude must be between -90 and 90, and longitude between -180 and 180')
   }

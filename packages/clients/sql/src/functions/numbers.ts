@@ -15,12 +15,12 @@ type Operation = (left: Numeric, right: Numeric) => Numeric | null
 export const EXACT_OPERATORS: Readonly<Record<'+' | '-' | '*' | '/' | '%', Operation>> = {
   '+': plus,
   '-': (left, right) => plus(left, negative(right)),
-  '*': (left, right) => compute(left, right, Number(left) * Number(right), (one, other) => one.times(other)),
+  '*': (left, right) => compute(left, right, Number(left) * Number(right), (left, right) => left.times(right)),
   '/': divide,
   '%': (left, right) =>
     Number(right) === 0
       ? null
-      : compute(left, right, Number(left) % Number(right), (one, other) => one.remainder(other)),
+      : compute(left, right, Number(left) % Number(right), (left, right) => left.remainder(right)),
 }
 
 export function isNumber(value: unknown): value is Numeric {
@@ -45,7 +45,7 @@ export function negative(number: Numeric): Numeric {
 }
 
 function plus(left: Numeric, right: Numeric): Numeric | null {
-  return compute(left, right, Number(left) + Number(right), (one, other) => one.plus(other))
+  return compute(left, right, Number(left) + Number(right), (left, right) => left.plus(right))
 }
 
 /** A division by zero gives null. */

@@ -24,7 +24,7 @@ function combine(state: Value, [otherCount, otherNonFinite, terms]: State, sign:
   return [
     count + sign * otherCount,
     nonFinite + sign * otherNonFinite,
-    sums.map((sum, at) => (sign === 1 ? sum.plus(terms[at]!) : sum.minus(terms[at]!))),
+    sums.map((sum, index) => (sign === 1 ? sum.plus(terms[index]!) : sum.minus(terms[index]!))),
   ]
 }
 

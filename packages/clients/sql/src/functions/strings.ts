@@ -21,7 +21,7 @@ export const stringFunctions: Functions = {
   ucase: define(['text'], STRING, (text) => text.toUpperCase()),
   lcase: define(['text'], STRING, (text) => text.toLowerCase()),
   initcap: define(['text'], STRING, (text) =>
-    text.toLowerCase().replaceAll(/(?<=^|\s)\S/gu, (one) => one.toUpperCase()),
+    text.toLowerCase().replaceAll(/(?<=^|\s)\S/gu, (character) => character.toUpperCase()),
   ),
   trim: define(['text'], STRING, (text) => text.trim()),
   len: define(['any'], INTEGER, (value) =>
@@ -155,9 +155,15 @@ function maskText(
   [upper = 'X', lower = 'x', digit = 'n', other = '-']: readonly (string | null | undefined)[],
 ): string {
   spend(text.length)
-  return text.replaceAll(/./gsu, (one) => {
-    const sign = /\p{Lu}/u.test(one) ? upper : /\p{Ll}/u.test(one) ? lower : /\p{Nd}/u.test(one) ? digit : other
-    const [first = one] = sign ?? one
+  return text.replaceAll(/./gsu, (character) => {
+    const sign = /\p{Lu}/u.test(character)
+      ? upper
+      : /\p{Ll}/u.test(character)
+        ? lower
+        : /\p{Nd}/u.test(character)
+          ? digit
+          : other
+    const [first = character] = sign ?? character
     return first
   })
 }

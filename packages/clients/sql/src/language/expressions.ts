@@ -45,7 +45,7 @@ function negation(cursor: Cursor): Expression {
 function comparison(cursor: Cursor): Expression {
   const { at } = cursor.next
   const left = operation(cursor, 0)
-  const operator = COMPARISONS.find((one) => cursor.accept(one))
+  const operator = COMPARISONS.find((comparison) => cursor.accept(comparison))
   if (operator !== undefined) {
     return call(cursor, at, operator === '!=' ? '<>' : operator, left, operation(cursor, 0))
   }
@@ -63,21 +63,27 @@ function comparison(cursor: Cursor): Expression {
   return test === null ? left : negateIf(cursor, isNegated, test)
 }
 
-function membership(cursor: Cursor, at: number, left: Expression): Expression | null {
+function membership(cursor: Cursor, position: number, left: Expression): Expression | null {
   if (cursor.accept('in')) {
     cursor.expect('(', "where region in ('EU', 'US')")
-    return call(cursor, at, 'in', left, ...list(cursor))
+    return call(cursor, position, 'in', left, ...list(cursor))
   }
   const like = ['like', 'ilike'].find((word) => cursor.accept(word))
   if (like !== undefined) {
     const pattern = operation(cursor, 0)
-    return call(cursor, at, like, left, pattern, ...(cursor.accept('escape') ? [operand(cursor)] : []))
+    return call(cursor, position, like, left, pattern, ...(cursor.accept('escape') ? [operand(cursor)] : []))
   }
   if (!cursor.accept('between')) return null
   const low = operation(cursor, 0)
   cursor.expect('and', 'where total between 10 and 20')
   const high = operation(cursor, 0)
-  return call(cursor, at, 'and', call(cursor, at, '>=', left, low), call(cursor, at, '<=', left, high))
+  return call(
+    cursor,
+    position,
+    'and',
+    call(cursor, position, '>=', left, low),
+    call(cursor, position, '<=', left, high),
+  )
 }
 
 function operation(cursor: Cursor, level: number): Expression {
@@ -161,7 +167,7 @@ export function literalType(text: string): SqlType {
   return unscaled < 2n ** 31n ? INTEGER : BIGINT
 }
 
-function struct(cursor: Cursor, at: number): Expression {
+function struct(cursor: Cursor, position: number): Expression {
   const example = "struct(name := 'Ann', age := 30)"
   const names: Name[] = []
   const args = cursor.isAt(')')
@@ -172,10 +178,10 @@ function struct(cursor: Cursor, at: number): Expression {
         return expression(cursor)
       })
   cursor.expect(')', example)
-  return callNode(cursor, at, { name: 'struct', args, names })
+  return callNode(cursor, position, { name: 'struct', args, names })
 }
 
-function map(cursor: Cursor, at: number): Expression {
+function map(cursor: Cursor, position: number): Expression {
   const example = "map('EU' := 1, 'US' := 2)"
   const entry = (): Expression[] => {
     const key = expression(cursor)
@@ -184,7 +190,7 @@ function map(cursor: Cursor, at: number): Expression {
   }
   const args = cursor.isAt(')') ? [] : cursor.list(entry).flat()
   cursor.expect(')', example)
-  return call(cursor, at, 'map', ...args)
+  return call(cursor, position, 'map', ...args)
 }
 
 /** An expression, or a lambda: `x => x + 1`, `(sum, x) => sum + x`. */
@@ -266,8 +272,8 @@ function functionCall(cursor: Cursor): Expression {
 }
 
 /** Parses the target type. */
-function cast(cursor: Cursor, at: number, inner: Expression): Expression {
-  return callNode(cursor, at, { name: 'cast', args: [inner], to: sqlType(cursor) })
+function cast(cursor: Cursor, position: number, inner: Expression): Expression {
+  return callNode(cursor, position, { name: 'cast', args: [inner], to: sqlType(cursor) })
 }
 
 /** Parses the arguments up to the closing bracket. */
@@ -291,7 +297,7 @@ function leftAssociative(cursor: Cursor, operators: readonly string[], next: () 
   const { at } = cursor.next
   let left = next()
   for (;;) {
-    const operator = operators.find((one) => cursor.accept(one))
+    const operator = operators.find((candidate) => cursor.accept(candidate))
     if (operator === undefined) return left
     left = call(cursor, at, operator, left, next())
   }
@@ -301,21 +307,27 @@ function negateIf(cursor: Cursor, isNegated: boolean, test: Expression): Express
   return isNegated ? call(cursor, test.at, 'not', test) : test
 }
 
-function value(cursor: Cursor, value: Value, at = cursor.end, type?: SqlType): Expression {
+function value(cursor: Cursor, value: Value, position = cursor.end, type?: SqlType): Expression {
   const of = type ?? (value === null ? ANY : typeof value === 'string' ? STRING : BOOLEAN)
-  return { type: 'value', value, of, at, text: cursor.query.slice(at, cursor.end) }
+  return { type: 'value', value, of, at: position, text: cursor.query.slice(position, cursor.end) }
 }
 
-function call(cursor: Cursor, at: number, name: string, ...args: readonly Expression[]): Expression {
-  return callNode(cursor, at, { name, args })
+function call(cursor: Cursor, position: number, name: string, ...args: readonly Expression[]): Expression {
+  return callNode(cursor, position, { name, args })
 }
 
 function callNode(
   cursor: Cursor,
-  at: number,
+  position: number,
   parts: Pick<CallExpression, 'name' | 'args' | 'to' | 'names'>,
 ): Expression {
-  return checkSize({ type: 'call', ...parts, isDistinct: false, at, text: cursor.query.slice(at, cursor.end) })
+  return checkSize({
+    type: 'call',
+    ...parts,
+    isDistinct: false,
+    at: position,
+    text: cursor.query.slice(position, cursor.end),
+  })
 }
 
 /** Later steps recurse over the tree. `between` and `case` use an operand twice, so each level can double its size. */

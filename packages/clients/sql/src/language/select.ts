@@ -34,15 +34,15 @@ export function select(cursor: Cursor): Select {
   const joins = parseJoins(cursor)
   const clauses = parseClauses(cursor)
   if (isDistinct && clauses.groupBy.length === 0) {
-    clauses.groupBy = items.map((one) =>
-      isStar(one) ? cursor.fail('a list of columns', 'select distinct region') : one.expression,
+    clauses.groupBy = items.map((item) =>
+      isStar(item) ? cursor.fail('a list of columns', 'select distinct region') : item.expression,
     )
   }
   const aliases = { groupBy: groupByAliases(items), orderBy: orderByAliases(items) }
-  const groupBy = clauses.groupBy.map((one) => resolveSelectItem(one, items, aliases.groupBy))
-  const orderBy = clauses.orderBy.map((one) => ({
-    ...one,
-    expression: resolveSelectItem(one.expression, items, aliases.orderBy),
+  const groupBy = clauses.groupBy.map((expression) => resolveSelectItem(expression, items, aliases.groupBy))
+  const orderBy = clauses.orderBy.map((ordering) => ({
+    ...ordering,
+    expression: resolveSelectItem(ordering.expression, items, aliases.orderBy),
   }))
   return { items, from, start, joins, ...clauses, groupBy, orderBy }
 }
@@ -65,8 +65,8 @@ type AliasLookup = (column: Extract<Expression, { type: 'column' }>) => Expressi
 
 /** Matches case exactly, so that stored queries keep their keys. */
 function groupByAliases(items: Select['items']): AliasLookup {
-  const aliases = items.flatMap((one) =>
-    isStar(one) || one.name === null ? [] : [[one.name.text, one.expression] as const],
+  const aliases = items.flatMap((item) =>
+    isStar(item) || item.name === null ? [] : [[item.name.text, item.expression] as const],
   )
   const keys = new Map(aliases.filter(([name, value]) => !referencesColumn(value, name)).reverse())
   return ({ text }) => keys.get(text)

@@ -112,7 +112,7 @@ function parseBody(cursor: Cursor): StatementBody {
     while (cursor.next.type !== 'end') cursor.take()
     return { type: 'explain', subject: withErrorOffset(at, () => parseStatement(cursor.query.slice(at))) }
   }
-  const action = (['terminate', 'pause', 'resume'] as const).find((one) => cursor.accept(one))
+  const action = (['terminate', 'pause', 'resume'] as const).find((keyword) => cursor.accept(keyword))
   if (action !== undefined) return { type: action, id: cursor.accept('all') ? null : sourceName(cursor) }
   if (cursor.accept('unset')) return { type: 'set', name: cursor.text('a setting', SET_EXAMPLE), value: null }
   if (cursor.accept('set')) {
@@ -145,13 +145,16 @@ function rejectUnsupported(cursor: Cursor): void {
 
 function show(cursor: Cursor): StatementBody {
   const all = ['streams', 'tables', 'topics', 'all topics', 'queries', 'functions'] as const
-  const what = all.find((one) => cursor.accept(...one.split(' ')))
-  if (what === undefined) return cursor.fail(all.map((one) => `"${one}"`).join(' or '), 'show topics')
+  const what = all.find((keyword) => cursor.accept(...keyword.split(' ')))
+  if (what === undefined) return cursor.fail(all.map((keyword) => `"${keyword}"`).join(' or '), 'show topics')
   return { type: 'show', what }
 }
 
 function parseSourceKind(cursor: Cursor, example: string): SourceKind {
-  return (['stream', 'table'] as const).find((one) => cursor.accept(one)) ?? cursor.fail('"table" or "stream"', example)
+  return (
+    (['stream', 'table'] as const).find((keyword) => cursor.accept(keyword)) ??
+    cursor.fail('"table" or "stream"', example)
+  )
 }
 
 function create(cursor: Cursor): Create {

@@ -47,15 +47,17 @@ function skip(query: string, from: number): number {
   }
 }
 
-function tokenAt(query: string, at: number): Token {
+function tokenAt(query: string, position: number): Token {
   for (const [type, pattern] of PATTERNS) {
-    pattern.lastIndex = at
+    pattern.lastIndex = position
     const whole = pattern.exec(query)?.[0]
-    if (whole !== undefined) return { type, text: withoutQuotes(type, whole), at, end: at + whole.length }
+    if (whole !== undefined) {
+      return { type, text: withoutQuotes(type, whole), at: position, end: position + whole.length }
+    }
   }
-  const quote = query[at]!
-  if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`unterminated quote ${quote}`, at)
-  throw new SqlError(`unexpected character "${quote}"`, at)
+  const quote = query[position]!
+  if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`unterminated quote ${quote}`, position)
+  throw new SqlError(`unexpected character "${quote}"`, position)
 }
 
 function withoutQuotes(type: Token['type'], whole: string): string {

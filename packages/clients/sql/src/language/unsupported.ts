@@ -26,7 +26,7 @@ const FEATURES: Readonly<Record<string, string>> = {
 export function unsupportedFeature(cursor: Cursor): SqlError | null {
   for (const [tokens, message] of Object.entries(FEATURES)) {
     const startsAt = (start: number): boolean =>
-      tokens.split(' ').every((token, at) => token === '?' || cursor.isAt(token, start + at))
+      tokens.split(' ').every((token, index) => token === '?' || cursor.isAt(token, start + index))
     if ([0, -1, -2].some(startsAt)) return new SqlError(message, cursor.next.at)
   }
   return null

@@ -14,7 +14,7 @@ export function window(cursor: Cursor): WindowClause {
   const { at } = cursor.next
   // ksqlDB allows a name, which has no effect.
   if (cursor.next.type === 'word' && !cursor.isAt('(', 1) && cursor.isAt('(', 2)) cursor.take()
-  const type = (['tumbling', 'hopping', 'session'] as const).find((one) => cursor.accept(one))
+  const type = (['tumbling', 'hopping', 'session'] as const).find((keyword) => cursor.accept(keyword))
   if (type === undefined) return cursor.fail('tumbling, hopping or session', EXAMPLE)
   cursor.expect('(', EXAMPLE)
   cursor.accept('size')

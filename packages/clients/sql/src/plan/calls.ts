@@ -41,7 +41,7 @@ export function compileCall<Input>(
 ): CompiledExpression<Input> {
   checkArity(call, definition)
   const { params, returns, run, acceptsNull } = definition
-  const kinds = args.map((_, at) => (params[at] ?? params.at(-1)!).replace('?', '') as Kind)
+  const kinds = args.map((_, index) => (params[index] ?? params.at(-1)!).replace('?', '') as Kind)
   for (const [at, arg] of args.entries()) checkKind(kinds[at]!, arg, call.args[at]!, call.name)
   const isCheap = CONSTANT_COST_FUNCTIONS.includes(call.name)
   return {

@@ -20,7 +20,7 @@ export interface Context {
   /** True for a `select` without `emit`, whose joins behave as in a batch database. */
   readonly isBatch?: boolean
   /** See `PlanOptions`. */
-  readonly firstVersionTime?: ((at: number) => number | Promise<number>) | undefined
+  readonly firstVersionTime?: ((sourceIndex: number) => number | Promise<number>) | undefined
   readonly onAggregate?: ((call: Expression) => void) | undefined
   /** See moved-keys.ts. A transient query uses `SupersededRecords` instead. */
   readonly tracksMovedKeys: boolean
@@ -29,8 +29,8 @@ export interface Context {
   readonly builder: StreamsBuilder
   readonly scope: Scope
   readonly resolver: Resolver<Rows>
-  /** Reads the source at index `at`. */
-  readonly read: (at: number) => KStream<string, Row>
+  /** Reads the source at index `sourceIndex`. */
+  readonly read: (sourceIndex: number) => KStream<string, Row>
   readonly onProblem: ProblemListener
   readonly onSteps?: ((steps: number) => void) | undefined
 }
@@ -103,9 +103,9 @@ export function identity(expression: Expression, scope: Scope): string {
     }
   }
   const { name, isDistinct, to, names = [], args } = expression
-  const spelling = (one: Name): string => {
-    if (name === 'lambda') return one.text.toUpperCase()
-    return scope.isTyped ? declaredName(one) : one.text
+  const spelling = (identifier: Name): string => {
+    if (name === 'lambda') return identifier.text.toUpperCase()
+    return scope.isTyped ? declaredName(identifier) : identifier.text
   }
   const parts = [isDistinct, to && typeText(to), ...names.map(spelling)]
   return `${name}(${[...parts, ...args.map((arg) => identity(arg, scope))].join()})`
@@ -115,7 +115,7 @@ export function identity(expression: Expression, scope: Scope): string {
 export function keyValues(key: string, types: readonly SqlType[], { isTyped }: Scope): Value[] {
   if (!isTyped || types.length === 0) return []
   const [data, type] = [keyData(key), types[0]!]
-  if (types.length > 1) return (valueOf(key) as Value[]).map((value, at) => coerce(value, types[at]!, 'the key'))
+  if (types.length > 1) return (valueOf(key) as Value[]).map((value, index) => coerce(value, types[index]!, 'the key'))
   if (type.kind === 'BYTES') return [Buffer.from(data)]
   return [coerce(type.kind === 'STRING' || isTime(type) ? data.toString() : valueOf(key), type, 'the key')]
 }

@@ -129,7 +129,10 @@ function compileOperation<Input>(
     }
   }
   if (name !== 'struct') return compileCall(call, args, resolveFunction(call, args))
-  const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
+  const fields = args.map((arg, index) => ({
+    ...arg,
+    name: isTyped ? declaredName(names[index]!) : names[index]!.text,
+  }))
   return {
     type: chargeFor(structOf(fields.map(({ name, type }) => ({ name, type })))),
     evaluate: (input) => Object.fromEntries(fields.map((field) => [field.name, field.evaluate(input)])),
@@ -163,9 +166,9 @@ function compileCase<Input>(
   { at }: CallExpression,
   parts: readonly CompiledExpression<Input>[],
 ): CompiledExpression<Input> {
-  const results = parts.filter((_, at) => at % 2 === 1 || at === parts.length - 1)
-  const type = commonType(results.map((one) => one.type))
-  if (type === null && !results.some((one) => one.isSampled)) {
+  const results = parts.filter((_, index) => index % 2 === 1 || index === parts.length - 1)
+  const type = commonType(results.map((result) => result.type))
+  if (type === null && !results.some((result) => result.isSampled)) {
     throw new SqlError('the branches of CASE have different types. Convert them to one type with cast(... as ...)', at)
   }
   return {

@@ -35,11 +35,11 @@ export function planExplode({ items }: Select, context: Context): ExplodePlan | 
   return {
     rows: (rows) => {
       const all = arrays.map((array) => array.items(rows))
-      const length = Math.max(...all.map((one) => one.length))
+      const length = Math.max(...all.map((items) => items.length))
       spend(length * (STEPS_PER_ROW + all.length))
-      return Array.from({ length }, (_, at) => [
+      return Array.from({ length }, (_, index) => [
         ...rows,
-        { value: all.map((one) => one[at] ?? null) } as unknown as Row,
+        { value: all.map((items) => items[index] ?? null) } as unknown as Row,
       ])
     },
     resolver: {

@@ -77,7 +77,7 @@ export class Grouping {
 
   contribution(rows: Rows): Contribution {
     return {
-      values: this.#groupKeys.map((one) => detached(one.evaluate(rows))),
+      values: this.#groupKeys.map((key) => detached(key.evaluate(rows))),
       args: this.#aggregates.map(({ arg }) => detached(arg(rows))),
     }
   }
@@ -87,17 +87,19 @@ export class Grouping {
   }
 
   change(operation: 'add' | 'remove', { values, args, sets }: Contribution, old: GroupState): GroupState {
-    const states = this.#aggregates.map(({ aggregate }, at) =>
-      args[at] === null && aggregate.acceptsNull !== true
-        ? old.states[at]!
-        : aggregate[operation]!(old.states[at]!, args[at]!, sets),
+    const states = this.#aggregates.map(({ aggregate }, index) =>
+      args[index] === null && aggregate.acceptsNull !== true
+        ? old.states[index]!
+        : aggregate[operation]!(old.states[index]!, args[index]!, sets),
     )
     return { ...old, values, states }
   }
 
-  merge(one: GroupState, other: GroupState): GroupState {
-    const states = one.states.map((state, at) => this.#aggregates[at]!.aggregate.merge(state, other.states[at]!))
-    return { values: other.values.length > 0 ? other.values : one.values, states }
+  merge(left: GroupState, right: GroupState): GroupState {
+    const states = left.states.map((state, index) =>
+      this.#aggregates[index]!.aggregate.merge(state, right.states[index]!),
+    )
+    return { values: right.values.length > 0 ? right.values : left.values, states }
   }
 
   #resolveGrouped(expression: Expression): CompiledExpression<Group> | undefined {
@@ -126,9 +128,9 @@ export class Grouping {
       const more = maxOptions === 0 ? '' : ` and at most ${maxOptions} constants`
       throw new SqlError(`${name} requires one argument${more}, for example ${name}(total)`, at)
     }
-    const options = others.map((one) => {
-      if (one.type === 'value') return one.value
-      throw new SqlError(`only the first argument of ${name} can be a column`, one.at)
+    const options = others.map((argument) => {
+      if (argument.type === 'value') return argument.value
+      throw new SqlError(`only the first argument of ${name} can be a column`, argument.at)
     })
     const typed: CompiledExpression<Rows> =
       arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compileExpression(arg, this.#context.resolver)

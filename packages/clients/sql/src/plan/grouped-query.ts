@@ -55,15 +55,19 @@ export function planAggregation(
     const { values, states } = state as GroupState
     const group: Group = { values, states, window }
     const tombstone = tombstoneFor(values, window)
-    const project = (): Result => ({ ...tombstone, row: row(group, values), order: order.map((one) => one(group)) })
+    const project = (): Result => ({
+      ...tombstone,
+      row: row(group, values),
+      order: order.map((evaluate) => evaluate(group)),
+    })
     return withRowBudget(context, () => (passesHaving(group) === true ? project() : tombstone), tombstone, steps)
   }
   // A `having` clause that uses window bounds cannot be evaluated on the state alone, which lacks them.
   const alwaysEmits = having === null || /window/i.test(having.text)
   const change =
     (operation: 'add' | 'remove') =>
-    (_key: string, one: Contribution, old: GroupState): GroupState => {
-      const state = grouping.change(operation, one, old)
+    (_key: string, contribution: Contribution, old: GroupState): GroupState => {
+      const state = grouping.change(operation, contribution, old)
       if (alwaysEmits || state.wasShown === true) return state
       const passes = withRowBudget(context, () => passesHaving(state), null, steps)
       return passes === true ? { ...state, wasShown: true } : state
@@ -87,7 +91,7 @@ export function planAggregation(
     const groups = relation.table
       .mapValues(contribution, { name: 'group' })
       .filter(hasGroup, { name: 'has-group' })
-      .groupBy((_key, one) => [keyOf(one.values), one], { name: 'groups' })
+      .groupBy((_key, contribution) => [keyOf(contribution.values), contribution], { name: 'groups' })
     return table(groups.aggregate(initial, change('add'), change('remove'), { store: RESULTS_STORE }))
   }
   const groups = groupStream(relation.stream.mapValues(contribution, { name: 'group' }), partitioner)
@@ -107,7 +111,7 @@ function groupStream(
 ): KGroupedStream<string, Contribution> {
   const keyed = contributions
     .filter(hasGroup, { name: 'has-group' })
-    .selectKey((_key, one) => keyOf(one.values), { name: 'groups' })
+    .selectKey((_key, contribution) => keyOf(contribution.values), { name: 'groups' })
   return (partitioner ? repartition(keyed, 'groups', partitioner) : keyed).groupByKey({ name: 'groups' })
 }
 
@@ -153,7 +157,7 @@ function distinctStore(window: WindowClause | null): Aggregators['auxiliary'] {
 interface Aggregators {
   readonly auxiliary: StoreOptions<GroupState>['auxiliary']
   readonly initial: () => GroupState
-  readonly add: (key: string, one: Contribution, state: GroupState) => GroupState
+  readonly add: (key: string, contribution: Contribution, state: GroupState) => GroupState
   readonly grouping: Grouping
 }
 
@@ -170,7 +174,7 @@ function aggregateWindows(
 ): KTable<Windowed<string>, GroupState> {
   const { type, sizeMs, advanceMs, retentionMs } = window
   const options = { ...STORE_OPTIONS, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
-  const merge = (_key: string, one: GroupState, other: GroupState): GroupState => grouping.merge(one, other)
+  const merge = (_key: string, left: GroupState, right: GroupState): GroupState => grouping.merge(left, right)
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)
     : groups.windowedBy(new TimeWindows({ sizeMs, advanceMs, graceMs })).aggregate(initial, add, options)

@@ -29,13 +29,15 @@ export function withImplicitCasts<Input>(
   compile: (expression: Expression) => CompiledExpression<Input>,
 ): readonly CompiledExpression<Input>[] {
   if (!LIST_FORMS.includes(call.name) || args.some(({ isSampled }) => isSampled)) return args
-  const isOperand = (_: unknown, at: number): boolean => call.name !== 'map' || at % 2 === 1
+  const isOperand = (_: unknown, index: number): boolean => call.name !== 'map' || index % 2 === 1
   const typesOf = (all: typeof args): SqlType[] => all.filter(isOperand).map(({ type }) => type)
   if (commonType(typesOf(args)) !== null) return args
-  const candidates = [...args.keys()].filter((at) => isOperand(null, at) && args[at]!.type.kind !== 'ANY')
-  const target = args[candidates.find((at) => call.args[at]!.type !== 'value') ?? candidates[0]!]!.type
-  const converted = call.args.map((arg, at) => (isOperand(arg, at) ? compile(castLiterals(arg, target)) : args[at]!))
-  const type = typesOf(converted).reduce<SqlType | null>((one, other) => one && mergeTypes(one, other), ANY)
+  const candidates = [...args.keys()].filter((index) => isOperand(null, index) && args[index]!.type.kind !== 'ANY')
+  const target = args[candidates.find((index) => call.args[index]!.type !== 'value') ?? candidates[0]!]!.type
+  const converted = call.args.map((arg, index) =>
+    isOperand(arg, index) ? compile(castLiterals(arg, target)) : args[index]!,
+  )
+  const type = typesOf(converted).reduce<SqlType | null>((merged, other) => merged && mergeTypes(merged, other), ANY)
   if (type === null) {
     // Comparisons allow more combinations, such as ROWTIME with a string, and report the others themselves.
     if (call.name === 'in') return converted
@@ -45,8 +47,8 @@ export function withImplicitCasts<Input>(
       call.at,
     )
   }
-  return converted.map((arg, at) =>
-    isOperand(arg, at)
+  return converted.map((arg, index) =>
+    isOperand(arg, index)
       ? { type: chargeFor(type), evaluate: (input) => addMissingFields(arg.evaluate(input), type) }
       : arg,
   )
@@ -60,12 +62,12 @@ function castLiterals(expression: Expression, to: SqlType): Expression {
     return value !== null && to.kind === 'STRING' ? { ...expression, value: textOf(value, of), of: to } : expression
   }
   if (expression.type !== 'call' || expression.name !== to.kind.toLowerCase()) return expression
-  const typeAt = (at: number): SqlType => {
-    if (to.kind !== 'STRUCT') return to.kind === 'MAP' && at % 2 === 0 ? to.key : itemOf(to)
+  const typeAt = (index: number): SqlType => {
+    if (to.kind !== 'STRUCT') return to.kind === 'MAP' && index % 2 === 0 ? to.key : itemOf(to)
     spend(to.fields.length)
-    return findByName(to.fields, expression.names![at]!.text)?.type ?? ANY
+    return findByName(to.fields, expression.names![index]!.text)?.type ?? ANY
   }
-  return { ...expression, args: expression.args.map((arg, at) => castLiterals(arg, typeAt(at))) }
+  return { ...expression, args: expression.args.map((arg, index) => castLiterals(arg, typeAt(index))) }
 }
 
 function parseLiteral(text: string, to: SqlType): { readonly value: Value; readonly of: SqlType } | null {
@@ -81,20 +83,20 @@ function parseLiteral(text: string, to: SqlType): { readonly value: Value; reado
     return value.nanos === time.nanos ? { value, of: to } : null
   }
   if (to.kind !== 'BOOLEAN' || text === '') return null
-  const word = ['true', 'yes', 'false', 'no'].find((one) => one.startsWith(text.toLowerCase()))
+  const word = ['true', 'yes', 'false', 'no'].find((candidate) => candidate.startsWith(text.toLowerCase()))
   return word === undefined ? null : { value: word === 'true' || word === 'yes', of: to }
 }
 
 /** Like `commonType`, but two structs yield one with the fields of both. */
-function mergeTypes(one: SqlType, other: SqlType): SqlType | null {
-  if ('item' in one && one.kind === other.kind) {
-    const item = mergeTypes(one.item, itemOf(other))
-    return item && { ...one, item }
+function mergeTypes(left: SqlType, right: SqlType): SqlType | null {
+  if ('item' in left && left.kind === right.kind) {
+    const item = mergeTypes(left.item, itemOf(right))
+    return item && { ...left, item }
   }
-  if (one.kind !== 'STRUCT' || other.kind !== 'STRUCT') return commonType([one, other])
-  spend(one.fields.length + other.fields.length)
-  const fields = new Map(one.fields.map((field) => [field.name, field]))
-  for (const { name, type } of other.fields) {
+  if (left.kind !== 'STRUCT' || right.kind !== 'STRUCT') return commonType([left, right])
+  spend(left.fields.length + right.fields.length)
+  const fields = new Map(left.fields.map((field) => [field.name, field]))
+  for (const { name, type } of right.fields) {
     const merged = mergeTypes(fields.get(name)?.type ?? ANY, type)
     if (merged === null) return null
     fields.set(name, { name, type: merged })

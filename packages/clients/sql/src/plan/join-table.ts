@@ -99,7 +99,7 @@ function indexedRows(changes: KStream<string, Change>, name: string): KTable<str
   const separator = '\n'
   const index = {
     separator,
-    compare: (one: Row, other: Row) => one.partition - other.partition || one.offset - other.offset,
+    compare: (left: Row, right: Row) => left.partition - right.partition || left.offset - right.offset,
     onVisit: (count: number): void => {
       if (count > MAX_ROWS_PER_JOIN_KEY) {
         throw new SqlError(

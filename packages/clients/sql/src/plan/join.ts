@@ -27,11 +27,15 @@ const JOIN_METHODS = { inner: 'join', left: 'leftJoin', right: 'leftJoin', full:
 
 const isInnerOrLeft = ({ type }: Join): boolean => type === 'inner' || type === 'left'
 
-/** The key columns of the source at index `at`. */
-export function keysOf(at: number, scope: Scope): KeyPart[] {
-  const source = scope.sources[at]!
+/** The key columns of the source at index `sourceIndex`. */
+export function keysOf(sourceIndex: number, scope: Scope): KeyPart[] {
+  const source = scope.sources[sourceIndex]!
   const names = isTyped(source) ? keyColumns(source).map(({ name }) => name) : ['_KEY']
-  return names.map((name) => ({ ...scope.columnOf(at, name), name, identities: [columnIdentity(at, name)] }))
+  return names.map((name) => ({
+    ...scope.columnOf(sourceIndex, name),
+    name,
+    identities: [columnIdentity(sourceIndex, name)],
+  }))
 }
 
 /** Reads the `from` source. `by` selects whether table rows are keyed by raw key bytes or decoded key values. */
@@ -42,22 +46,27 @@ export function firstRelation(context: Context, by: 'bytes' | 'values'): Relatio
   return { table: newestRows(read(0), key, 'from', context).mapValues((row): Rows => [row], { name: 'rows' }) }
 }
 
-/** Joins the source at index `at` to the relation. */
-export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: number, context: Context): KeyedRelation {
+/** Joins the source at index `sourceIndex` to the relation. */
+export function planJoin(
+  { relation, keys }: KeyedRelation,
+  join: Join,
+  sourceIndex: number,
+  context: Context,
+): KeyedRelation {
   const { scope, read } = context
-  const source = scope.sources[at]!
-  const name = `join-${at}`
+  const source = scope.sources[sourceIndex]!
+  const name = `join-${sourceIndex}`
   const refuse = (problem: string): never => {
     throw new SqlError(problem, join.source.name.at)
   }
   if (source.window !== null || scope.sources[0]!.window !== null) refuse('a windowed source cannot be joined')
-  const { leftSide, rightSide, key } = compileSides(join, at, keys, context)
-  const nullRows: Rows = Array.from({ length: at }, () => null)
+  const { leftSide, rightSide, key } = compileSides(join, sourceIndex, keys, context)
+  const nullRows: Rows = Array.from({ length: sourceIndex }, () => null)
   const rightKey = (row: Row): string => rightSide.text([...nullRows, row])
   const joiner = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nullRows), other]
   const swappedJoiner = (other: Row, rows: Rows | null): Rows => joiner(rows, other)
   const method = JOIN_METHODS[join.type]
-  const rightKeys = keysOf(at, scope)
+  const rightKeys = keysOf(sourceIndex, scope)
   const isOnKey = rightKeys.length === 1 && rightKeys[0]!.identities.includes(rightSide.identity)
   if (join.within !== null && ('table' in relation || source.kind === 'table')) {
     refuse('WITHIN applies only to stream-stream joins')
@@ -66,7 +75,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
     if (source.kind !== 'table') refuse('a table cannot be joined with a stream. Put the stream after "from"')
     if (!isOnKey) refuse(`a table-table join must use the primary key of the right table: ${rightKeys[0]!.name}`)
     const left = relation.table
-    const right = newestRows(read(at), rightKey, name, context)
+    const right = newestRows(read(sourceIndex), rightKey, name, context)
     if (key.isUnchanged) {
       const table =
         join.type === 'right'
@@ -83,7 +92,7 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
   const left = relation.stream.selectKey((_key, rows) => leftSide.text(rows), { name: `${name}-with` })
   if (join.within !== null) {
     const { beforeMs, afterMs, graceMs } = join.within
-    const right = read(at)
+    const right = read(sourceIndex)
       .filter((_key, row) => row.value !== null, { name: `${name}-has-value` })
       .selectKey((_key, row) => rightKey(row), { name: `${name}-key` })
     const options = { name, store: name }
@@ -97,18 +106,18 @@ export function planJoin({ relation, keys }: KeyedRelation, join: Join, at: numb
     refuse(`a stream-stream join requires a join window, for example: join ${source.name} within 1 hour on ...`)
   }
   if (!isInnerOrLeft(join)) refuse('a stream-table join must be an INNER or LEFT join')
-  const table = lookupTable(read(at), rightKey, name, { isTable: source.kind === 'table', isOnKey }, context)
-  const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, at, context))
+  const table = lookupTable(read(sourceIndex), rightKey, name, { isTable: source.kind === 'table', isOnKey }, context)
+  const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, sourceIndex, context))
   return { relation: { stream }, keys: [key] }
 }
 
-function lookupOptions(name: string, at: number, { firstVersionTime, scope, onProblem }: Context) {
-  const table = scope.sources[at]!
+function lookupOptions(name: string, sourceIndex: number, { firstVersionTime, scope, onProblem }: Context) {
+  const table = scope.sources[sourceIndex]!
   const problem = `a record found no match in ${table.name}, because it is older than every version of its row. If compaction has removed earlier versions, raise min.compaction.lag.ms of ${table.topic}, or set 'ottla.table.join' = 'current'`
   return {
     name,
     awaitsTable: true,
-    firstVersionTime: firstVersionTime && (() => firstVersionTime(at)),
+    firstVersionTime: firstVersionTime && (() => firstVersionTime(sourceIndex)),
     // A timestamp column states when a row becomes valid, so older records are expected to miss it.
     onOnlyNewerVersions: table.timestamp === null ? () => onProblem(problem) : undefined,
   }
@@ -139,9 +148,9 @@ interface Sides {
   readonly key: KeyPart & { readonly isUnchanged: boolean }
 }
 
-function compileSides(join: Join, at: number, keys: readonly KeyPart[], context: Context): Sides {
+function compileSides(join: Join, sourceIndex: number, keys: readonly KeyPart[], context: Context): Sides {
   const { scope } = context
-  const [leftSide, rightSide] = splitCondition(join, at, scope).map((expression) => {
+  const [leftSide, rightSide] = splitCondition(join, sourceIndex, scope).map((expression) => {
     const typed = compileExpression(expression, resolverWithKeys(keys, context))
     const evaluate = nullOnError(context, typed, expression.text)
     const text = (rows: Rows): string => {
@@ -183,18 +192,19 @@ export function resolverWithKeys(keys: readonly KeyPart[], { resolver }: Context
 }
 
 /** Splits the `on` equality into its left-side and right-side expressions. */
-function splitCondition({ on }: Join, at: number, scope: Scope): [Expression, Expression] {
+function splitCondition({ on }: Join, sourceIndex: number, scope: Scope): [Expression, Expression] {
   if (on.type === 'call' && on.name === '=') {
     const [left, right] = on.args as [Expression, Expression]
     const [leftSources, rightSources] = [left, right].map((side) =>
-      at > 1 && isRowKey(side) ? new Set([0]) : scope.sourcesOf(side),
+      sourceIndex > 1 && isRowKey(side) ? new Set([0]) : scope.sourcesOf(side),
     )
-    const usesOnlyJoined = (side: ReadonlySet<number>): boolean => side.size === 1 && side.has(at)
-    const usesOnlyEarlier = (side: ReadonlySet<number>): boolean => side.size > 0 && [...side].every((one) => one < at)
+    const usesOnlyJoined = (side: ReadonlySet<number>): boolean => side.size === 1 && side.has(sourceIndex)
+    const usesOnlyEarlier = (side: ReadonlySet<number>): boolean =>
+      side.size > 0 && [...side].every((usedIndex) => usedIndex < sourceIndex)
     if (usesOnlyJoined(rightSources!) && usesOnlyEarlier(leftSources!)) return [left, right]
     if (usesOnlyJoined(leftSources!) && usesOnlyEarlier(rightSources!)) return [right, left]
   }
-  const { alias } = scope.sources[at]!
+  const { alias } = scope.sources[sourceIndex]!
   const example = `on ${scope.sources[0]!.alias}.id = ${alias}._key`
   throw new SqlError(
     `ON must compare a column of ${alias} with a column of a preceding source, for example: ${example}. Move other conditions to WHERE`,

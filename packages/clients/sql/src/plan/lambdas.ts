@@ -53,7 +53,7 @@ export function compileLambdaCall<Input>(
       const given = collection.evaluate(input)
       if (given === null) return ifNull(input)
       const value = coerceArgument(kind, given, args[0]!, name)
-      const items = isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one])
+      const items = isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((item) => [item])
       return use(input, items)
     },
   })
@@ -68,21 +68,21 @@ export function compileLambdaCall<Input>(
       // Without items, the result is the initial state, so the type must cover that too.
       commonType([state, type]) ?? type,
       (input, items) =>
-        items.reduce((accumulator: Value, one) => run(input, [accumulator, ...one]), first.evaluate(input)),
+        items.reduce((accumulator: Value, item) => run(input, [accumulator, ...item]), first.evaluate(input)),
       first.evaluate,
     )
   }
-  const lambdas = args.slice(1).map((one) => lambda(one, item))
+  const lambdas = args.slice(1).map((arg) => lambda(arg, item))
   if (name === 'filter') {
     return compileOverItems(collection.type, (input, items) =>
-      collect(items.filter((one) => lambdas[0]!.run(input, one) === true)),
+      collect(items.filter((item) => lambdas[0]!.run(input, item) === true)),
     )
   }
   const type: SqlType = isMap
     ? { kind: 'MAP', key: lambdas[0]!.type, item: lambdas[1]!.type }
     : arrayOf(lambdas[0]!.type)
   return compileOverItems(type, (input, items) =>
-    collect(items.map((one) => lambdas.map(({ run }) => run(input, one)))),
+    collect(items.map((item) => lambdas.map(({ run }) => run(input, item)))),
   )
 }
 

@@ -64,13 +64,13 @@ function comparer(
   call: CallExpression,
   left: CompiledExpression<never>,
   right: CompiledExpression<never>,
-): (one: Value, other: Value) => number {
+): (left: Value, right: Value) => number {
   if (left.isSampled || right.isSampled) return order
   const [one, other] = [left.type, right.type]
   if (one.kind === 'STRING' && other.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
   // `rowtime > '2026-03-01T10:00:00'`
-  const isRowTime = (at: number): boolean => {
-    const operand = call.args[at]!
+  const isRowTime = (index: number): boolean => {
+    const operand = call.args[index]!
     return operand.type === 'column' && /^(?:rowtime|windowstart|windowend)$/i.test(operand.path.at(-1)!)
   }
   if (other.kind === 'STRING' && isRowTime(0)) return (a, b) => order(toTimestamp(a), b)
@@ -84,6 +84,6 @@ function comparer(
 
 const toTimestamp = (ms: Value): Value => Time.ofMs(Number(ms))
 
-function isTimeComparison(one: SqlType, other: SqlType): boolean {
-  return isTime(one) && (isTime(other) || isNumeric(other) || other.kind === 'STRING')
+function isTimeComparison(left: SqlType, right: SqlType): boolean {
+  return isTime(left) && (isTime(right) || isNumeric(right) || right.kind === 'STRING')
 }

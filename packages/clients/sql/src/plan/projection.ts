@@ -78,10 +78,10 @@ export function projection<Input>(
     }
   })
   checkNames(parts.flatMap(({ columns, fields }) => (fields === undefined ? columns : [])))
-  const all = [...new Map(parts.flatMap(({ columns }) => columns).map((one) => [one.name, one])).values()]
+  const all = [...new Map(parts.flatMap(({ columns }) => columns).map((column) => [column.name, column])).values()]
   const keyNames = keys.map(
     ({ identities }) =>
-      identities.flatMap((keyIdentity) => all.filter((one) => one.identity === keyIdentity))[0]?.name ?? null,
+      identities.flatMap((keyIdentity) => all.filter((column) => column.identity === keyIdentity))[0]?.name ?? null,
   )
   const valueOf = ({
     name,
@@ -186,14 +186,14 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
   const columns = sourceIndexes.flatMap((sourceIndex) => {
     const { alias, window, columns, key } = scope.sources[sourceIndex]!
     const columnNames = columns
-      .toSorted((one, other) => Number(other.role === 'key') - Number(one.role === 'key'))
+      .toSorted((left, right) => Number(right.role === 'key') - Number(left.role === 'key'))
       .map(({ name }) => name)
     if (window !== null && isTyped({ key })) {
       columnNames.splice(columns.filter(({ role }) => role === 'key').length, 0, 'WINDOWSTART', 'WINDOWEND')
     }
     return (columnNames.length === 0 ? ['_value'] : columnNames).map((name) => {
       const isDuplicate = scope.sources.some(
-        (one, other) => other < sourceIndex && one.columns.some((column) => column.name === name),
+        (source, other) => other < sourceIndex && source.columns.some((column) => column.name === name),
       )
       const prefix = scope.isTyped ? (scope.sources.length > 1 ? `${alias}_` : '') : isDuplicate ? `${alias}.` : ''
       return {
@@ -210,7 +210,7 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
   if (selectedSource !== null) return { columns }
   const first = keys.map(
     (key) =>
-      columns.find((one) => one.identity === key.identities[0]) ?? {
+      columns.find((column) => column.identity === key.identities[0]) ?? {
         ...key,
         identity: key.identities[0]!,
         at,

@@ -47,8 +47,8 @@ export interface QueryPlan extends PlanOutput {
 export interface PlanOptions {
   /** The source of `from`, and that of each join. */
   readonly sources: readonly Source[]
-  /** Reads the source at index `at`. */
-  readonly read: (builder: StreamsBuilder, at: number) => KStream<string, Row>
+  /** Reads the source at index `sourceIndex`. */
+  readonly read: (builder: StreamsBuilder, sourceIndex: number) => KStream<string, Row>
   readonly now: () => number
   /** Receives non-fatal errors. */
   readonly onProblem: ProblemListener
@@ -98,7 +98,7 @@ function contextFor(select: Select, options: PlanOptions): Context {
     builder,
     scope,
     resolver,
-    read: (at) => read(builder, at),
+    read: (sourceIndex) => read(builder, sourceIndex),
     onProblem,
     onSteps,
     onAggregate: options.onAggregate,
@@ -130,7 +130,7 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   if ('stream' in relation) {
     relation = { stream: relation.stream.filter((_key, [row]) => row!.value !== null, { name: 'has-value' }) }
   }
-  const joined = select.joins.reduce<KeyedRelation>((left, join, at) => planJoin(left, join, at + 1, base), {
+  const joined = select.joins.reduce<KeyedRelation>((left, join, index) => planJoin(left, join, index + 1, base), {
     relation,
     keys: keysOf(0, scope),
   })
@@ -247,9 +247,9 @@ function rowResults(select: Select, keys: readonly KeyPart[], context: Context, 
   )
   const computeResults = (rows: Rows): Result[] => {
     const key = keys.map((part) => part.evaluate(rows))
-    return (exploding?.rows(rows) ?? [rows]).map((one) => ({
-      row: row(one, key),
-      order: order.map((by) => by(one)),
+    return (exploding?.rows(rows) ?? [rows]).map((input) => ({
+      row: row(input, key),
+      order: order.map((by) => by(input)),
       key,
     }))
   }
@@ -277,9 +277,9 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
     node.type === 'call' ? node.args.some(usesValue) : values.has(identity(node, context.scope))
   return by
     .filter((expression) => expression.type !== 'value' || expression.value !== null)
-    .map((expression, at) => {
+    .map((expression, index) => {
       const typed = compileExpression(expression, context.resolver)
-      const name = implicitName(expression, context) ?? `KSQL_COL_${at}`
+      const name = implicitName(expression, context) ?? `KSQL_COL_${index}`
       // A tombstone has no value columns to compute a key from.
       const readsValue = usesValue(expression)
       const evaluate = (rows: Rows): Value =>

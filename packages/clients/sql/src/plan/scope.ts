@@ -46,13 +46,13 @@ export class Scope {
   /** `sources` lists the `from` source, followed by the joined sources. */
   constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[]) {
     this.isTyped = isTyped(sources[0]!)
-    this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, at) => ({
-      ...sources[at]!,
-      kind: isTable ? 'table' : sources[at]!.kind,
+    this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, index) => ({
+      ...sources[index]!,
+      kind: isTable ? 'table' : sources[index]!.kind,
       alias: this.isTyped ? declaredName(alias) : alias.text,
     }))
     const [duplicate] = this.sources.filter(
-      ({ alias }, at) => this.sources.findIndex((one) => one.alias === alias) < at,
+      ({ alias }, index) => this.sources.findIndex((source) => source.alias === alias) < index,
     )
     if (duplicate !== undefined) {
       throw new SqlError(`duplicate source name ${duplicate.alias}. Add an alias: ${duplicate.name} as other`)
@@ -70,11 +70,11 @@ export class Scope {
     )
   }
 
-  /** `name` is exactly that of a column or a pseudocolumn of the source at index `at`. */
-  columnOf(at: number, name: string): CompiledExpression<Rows> {
-    const source = this.sources[at]!
-    const column = source.columns.find((one) => one.name === name)
-    const key = isTyped(source) ? keyColumns(source).findIndex((one) => one.name === name) : -1
+  /** `name` is exactly that of a column or a pseudocolumn of the source at index `sourceIndex`. */
+  columnOf(sourceIndex: number, name: string): CompiledExpression<Rows> {
+    const source = this.sources[sourceIndex]!
+    const column = source.columns.find((candidate) => candidate.name === name)
+    const key = isTyped(source) ? keyColumns(source).findIndex((column) => column.name === name) : -1
     const inValue = ({ value }: Row): Value => (isObject(value) && Object.hasOwn(value, name) ? value[name]! : null)
     // A sample without objects has the column `_value`.
     const pseudoColumn = column === undefined || name === '_value' ? PSEUDO_COLUMNS.get(name.toUpperCase()) : undefined
@@ -82,7 +82,11 @@ export class Scope {
       column?.type ?? ANY,
       key < 0 ? inValue : (row) => row.key[key] ?? null,
     ]
-    return { type, isSampled: !isTyped(source), evaluate: (rows) => (rows[at] ? read(rows[at]) : null) }
+    return {
+      type,
+      isSampled: !isTyped(source),
+      evaluate: (rows) => (rows[sourceIndex] ? read(rows[sourceIndex]) : null),
+    }
   }
 
   /** Equal for all references to the same column. */
@@ -105,7 +109,7 @@ export class Scope {
   sourceNamed(alias: string): number {
     return (
       findByName(
-        this.sources.map((source, at) => ({ name: source.alias, at })),
+        this.sources.map((source, index) => ({ name: source.alias, at: index })),
         alias,
       )?.at ?? -1
     )
@@ -122,10 +126,10 @@ export class Scope {
     const { path } = column
     const qualifiedSource = path.length > 1 ? this.sourceNamed(path[0]) : -1
     const [first, ...inner] = qualifiedSource < 0 ? path : path.slice(1)
-    const candidates = qualifiedSource < 0 ? this.sources.map((_, at) => at) : [qualifiedSource]
-    const matches = candidates.filter((at) => this.#canonicalName(at, first!) !== null)
+    const candidates = qualifiedSource < 0 ? this.sources.map((_, index) => index) : [qualifiedSource]
+    const matches = candidates.filter((sourceIndex) => this.#canonicalName(sourceIndex, first!) !== null)
     if (matches.length > 1) {
-      const choices = matches.map((at) => `${this.sources[at]!.alias}.${column.text}`).join(' or ')
+      const choices = matches.map((sourceIndex) => `${this.sources[sourceIndex]!.alias}.${column.text}`).join(' or ')
       throw new SqlError(`the column \`${column.text}\` is ambiguous. Use ${choices}`, column.at)
     }
     const [at] = matches
@@ -134,8 +138,8 @@ export class Scope {
   }
 
   /** Returns the source's own spelling of a case-insensitive name. */
-  #canonicalName(at: number, name: string): string | null {
-    const source = this.sources[at]!
+  #canonicalName(sourceIndex: number, name: string): string | null {
+    const source = this.sources[sourceIndex]!
     const column = findByName(source.columns, name)
     if (column !== undefined) return column.name
     const upper = name.toUpperCase()
@@ -156,9 +160,9 @@ export class Scope {
         column.at,
       )
     }
-    const sources = candidates.map((at) => this.sources[at]!)
+    const sources = candidates.map((sourceIndex) => this.sources[sourceIndex]!)
     const columnLists = sources.map(({ alias, name, columns }) => {
-      return `${sources.length > 1 ? alias : name} has: ${columns.map((one) => one.name).join(', ')}`
+      return `${sources.length > 1 ? alias : name} has: ${columns.map((column) => column.name).join(', ')}`
     })
     const isSampled = sources.length === 1 && !isTyped(sources[0]!)
     const hint = isSampled ? `. If only some records have it, write _value.${name}` : ''
@@ -166,6 +170,6 @@ export class Scope {
   }
 }
 
-export function columnIdentity(at: number, name: string): string {
-  return `column ${at} ${name}`
+export function columnIdentity(sourceIndex: number, name: string): string {
+  return `column ${sourceIndex} ${name}`
 }

@@ -109,7 +109,7 @@ export function versionsByPrimaryKey(
     return ({ key, value: row }) => {
       if (key === null) return context.forward({ key, value: row })
       const { after, others } = applyUpdate(histories.get(key) ?? [], row, null)
-      const newestFirst = others.toSorted((one, other) => (isNewer(one.newest, other.newest) ? -1 : 1))
+      const newestFirst = others.toSorted((left, right) => (isNewer(left.newest, right.newest) ? -1 : 1))
       histories.put(key, [...newestFirst.slice(0, MAX_OTHER_HISTORIES), after])
       // Rows that are dated by their Kafka timestamps sort themselves, as long as none is deleted.
       const needsHistories = row.recordTime !== undefined || [after, ...others].some(hasTombstone)

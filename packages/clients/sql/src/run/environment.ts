@@ -83,7 +83,7 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
 
 function parseChoice(name: string, value: string | null, choices: readonly string[]): string | undefined {
   if (value === null || choices.includes(value.toLowerCase())) return value?.toLowerCase()
-  throw new SqlError(`'${name}' must be ${choices.map((one) => `'${one}'`).join(' or ')}`)
+  throw new SqlError(`'${name}' must be ${choices.map((choice) => `'${choice}'`).join(' or ')}`)
 }
 
 function fixedSetting(name: string, value: string | null, choices: readonly string[]): object {
@@ -109,10 +109,10 @@ export async function commitStart(
 ): Promise<void> {
   const { groups } = runner.admin()
   if ((await groups.committed(applicationId)).length > 0) return
-  const distinct = sources.filter(({ topic }, at) => sources.findIndex((one) => one.topic === topic) === at)
+  const distinct = sources.filter(({ topic }, index) => sources.findIndex((source) => source.topic === topic) === index)
   const history = await Promise.all(
-    distinct.map(async (source, at) =>
-      historyOf(kafka, await boundsOf(kafka, source.topic), startOf(source, at, start)),
+    distinct.map(async (source, index) =>
+      historyOf(kafka, await boundsOf(kafka, source.topic), startOf(source, index, start)),
     ),
   )
   await groups.commit(
@@ -122,6 +122,6 @@ export async function commitStart(
 }
 
 /** Tables, and undeclared topics on the lookup side of a join, are read from the beginning. */
-export function startOf({ kind, key }: PersistentQuery['sink'], at: number, start: Start): Start {
-  return kind === 'table' || (at > 0 && key.format === 'AUTO') ? 'beginning' : start
+export function startOf({ kind, key }: PersistentQuery['sink'], sourceIndex: number, start: Start): Start {
+  return kind === 'table' || (sourceIndex > 0 && key.format === 'AUTO') ? 'beginning' : start
 }

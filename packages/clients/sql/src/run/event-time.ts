@@ -15,7 +15,7 @@ export function usesEventTime({ window, joins }: Select, sources: readonly Sourc
 export function isOnlyLookedUp(topic: string, { joins }: Select, sources: readonly Source[]): boolean {
   return (
     sources[0]!.kind === 'stream' &&
-    sources.every((source, at) => source.topic !== topic || joins[at - 1]?.within === null)
+    sources.every((source, index) => source.topic !== topic || joins[index - 1]?.within === null)
   )
 }
 
@@ -46,19 +46,24 @@ export function describeLateRecord(reason: string): string {
  * Returns `PlanOptions.firstVersionTime`. Without a timestamp column, a table's times only say when it was loaded, so
  * reference data loaded today still matches last year's events.
  */
-export function firstVersionTimes(kafka: Kafka, sources: readonly Source[]): (at: number) => number | Promise<number> {
+export function firstVersionTimes(
+  kafka: Kafka,
+  sources: readonly Source[],
+): (sourceIndex: number) => number | Promise<number> {
   const times = new Map<number, number | Promise<number>>()
-  const load = async (at: number): Promise<number> => {
+  const load = async (sourceIndex: number): Promise<number> => {
     const firstRecords = await kafka
       .admin()
-      .offsets.list([sources[at]!.topic], 0)
-      .finally(() => times.delete(at))
+      .offsets.list([sources[sourceIndex]!.topic], 0)
+      .finally(() => times.delete(sourceIndex))
     const time = Math.min(...firstRecords.map(({ timestamp }) => timestamp ?? Infinity))
-    times.set(at, time)
+    times.set(sourceIndex, time)
     return time
   }
-  return (at) => {
-    if (!times.has(at)) times.set(at, sources[at]!.timestamp === null ? load(at) : -1)
-    return times.get(at)!
+  return (sourceIndex) => {
+    if (!times.has(sourceIndex)) {
+      times.set(sourceIndex, sources[sourceIndex]!.timestamp === null ? load(sourceIndex) : -1)
+    }
+    return times.get(sourceIndex)!
   }
 }

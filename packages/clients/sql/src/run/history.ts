@@ -26,5 +26,10 @@ export async function historyOf(kafka: Kafka, { starts, ends }: Bounds, start: S
     const time = kafka.engine.world.clock.now() - start.agoMs
     first = await kafka.admin().offsets.list(ends, time)
   }
-  return ends.map(({ topic, partition, offset }, at) => ({ topic, partition, from: first[at]!.offset, to: offset }))
+  return ends.map(({ topic, partition, offset }, index) => ({
+    topic,
+    partition,
+    from: first[index]!.offset,
+    to: offset,
+  }))
 }

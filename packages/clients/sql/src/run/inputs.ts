@@ -55,10 +55,10 @@ async function sampleColumns(
     await reader.isMasked(source.topic, null, {}, 'value')
     return []
   }
-  const ranges = ends.map(({ topic, partition, offset }, at) => ({
+  const ranges = ends.map(({ topic, partition, offset }, index) => ({
     topic,
     partition,
-    from: Math.max(starts[at]!.offset, offset - SAMPLE_SIZE),
+    from: Math.max(starts[index]!.offset, offset - SAMPLE_SIZE),
     to: offset,
   }))
   const sample = new ColumnSample()

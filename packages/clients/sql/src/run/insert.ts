@@ -37,13 +37,13 @@ export async function insertValues(
     if (targets.length === 0) targets.push(...writableColumns)
     if (targets.length !== values.length || new Set(targets).size < targets.length) {
       throw new SqlError(
-        `VALUES requires one value for each of ${[...new Set(targets)].map((one) => one.name).join(', ')}`,
+        `VALUES requires one value for each of ${[...new Set(targets)].map((column) => column.name).join(', ')}`,
       )
     }
     return Object.fromEntries(
-      targets.map(({ name, type }, at): [string, Value] => [
+      targets.map(({ name, type }, index): [string, Value] => [
         name,
-        coerce(chargeFor(compileExpression(values[at]!, resolver).evaluate(null)), type, name),
+        coerce(chargeFor(compileExpression(values[index]!, resolver).evaluate(null)), type, name),
       ]),
     )
   }
@@ -92,13 +92,13 @@ async function resolveSink(
   return sink
 }
 
-function resolveColumn(sink: Source, name: string, at: number | null = null): Field {
+function resolveColumn(sink: Source, name: string, position: number | null = null): Field {
   const writableColumns = sink.columns.filter(({ role }) => role !== 'header')
   const found = findByName([...writableColumns, ROWTIME], name)
   if (found !== undefined) return found
   throw new SqlError(
-    `unknown column \`${name}\`. ${sink.name} has: ${writableColumns.map((one) => one.name).join(', ')}`,
-    at,
+    `unknown column \`${name}\`. ${sink.name} has: ${writableColumns.map((column) => column.name).join(', ')}`,
+    position,
   )
 }
 

@@ -10,10 +10,10 @@ import type { Row } from '../plan/row.ts'
 
 const NO_HEADERS = Object.freeze({})
 
-const topicOf = (at: number): string => `source-${at}`
+const topicOf = (sourceIndex: number): string => `source-${sourceIndex}`
 
-export function localRows(builder: StreamsBuilder, at: number): KStream<string, Row> {
-  return builder.stream(topicOf(at))
+export function localRows(builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> {
+  return builder.stream(topicOf(sourceIndex))
 }
 
 /**
@@ -30,9 +30,9 @@ export class LocalTopology {
     this.#runner = new TopologyRunner(topology, { ...options, now: () => 0 })
   }
 
-  /** Feeds a row to the source at index `at`. `partitionTime` is the newest time before it in its partition. */
-  process(at: number, row: Row, partitionTime = -1): Awaitable<void> {
-    const topic = (this.#topics[at] ??= topicOf(at))
+  /** Feeds a row to the source at index `sourceIndex`. `partitionTime` is the newest time before it in its partition. */
+  process(sourceIndex: number, row: Row, partitionTime = -1): Awaitable<void> {
+    const topic = (this.#topics[sourceIndex] ??= topicOf(sourceIndex))
     const offset = this.#nextOffset++
     const origin =
       partitionTime > row.time ? { topic, partition: 0, offset, partitionTime } : { topic, partition: 0, offset }

@@ -48,13 +48,16 @@ export class PartitionTimes {
     if (this.#ceiling === Infinity) this.#ceiling = -1
   }
 
-  addSource(at: number, history: readonly PartitionRange[]): void {
-    this.#sources.set(at, new Map(history.map(({ partition, from, to }) => [partition, newPartition(from, to!)])))
+  addSource(sourceIndex: number, history: readonly PartitionRange[]): void {
+    this.#sources.set(
+      sourceIndex,
+      new Map(history.map(({ partition, from, to }) => [partition, newPartition(from, to!)])),
+    )
   }
 
   /** Returns the time of the record's partition, or -1 if the source is a table. */
-  observe(at: number, { partition, offset }: { partition: number; offset: number }, time: number): number {
-    const partitions = this.#sources.get(at)
+  observe(sourceIndex: number, { partition, offset }: { partition: number; offset: number }, time: number): number {
+    const partitions = this.#sources.get(sourceIndex)
     if (partitions === undefined) return -1
     if (!partitions.has(partition)) partitions.set(partition, newPartition(0, 0))
     const state = partitions.get(partition)!

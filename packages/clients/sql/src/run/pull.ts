@@ -99,7 +99,9 @@ function allowedValues(column: Column, all: readonly Column[], condition: Expres
   }
   const [first, ...others] = name === '=' && args[0]!.type === 'value' ? args.toReversed() : args
   const isColumn = first?.type === 'column' && first.path.length === 1 && findByName(all, first.path[0]) === column
-  const values = others.flatMap((one) => (one.type === 'value' && one.value !== null ? [one.value] : []))
+  const values = others.flatMap((operand) =>
+    operand.type === 'value' && operand.value !== null ? [operand.value] : [],
+  )
   if ((name !== '=' && name !== 'in') || !isColumn || values.length < others.length) return null
   return values.map((value) => coerce(value, column.type, column.name))
 }

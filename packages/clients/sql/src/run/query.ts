@@ -193,7 +193,7 @@ export class Query implements ResultMetadata {
         ),
     })
     const bounds = inputs.bounds[0]!
-    const existing = bounds.ends.reduce((sum, { offset }, at) => sum + offset - bounds.starts[at]!.offset, 0)
+    const existing = bounds.ends.reduce((sum, { offset }, index) => sum + offset - bounds.starts[index]!.offset, 0)
     this.#progress = { topic: inputs.sources[0]!.topic, records: 0, existing, rows: 0 }
   }
 
@@ -208,10 +208,12 @@ export class Query implements ResultMetadata {
       ...(this.#onMemory && SMALL_FETCHES),
     }
     this.#signal = signal
-    const all = sources.map((_, at) => at).toReversed()
-    const lookupSources = all.filter((at) => at > 0 && this.select.joins[at - 1]!.within === null)
-    const streamedSources = all.filter((at) => !lookupSources.includes(at))
-    const histories = await Promise.all(streamedSources.map((at) => this.#historyOf(at)))
+    const all = sources.map((_, index) => index).toReversed()
+    const lookupSources = all.filter(
+      (sourceIndex) => sourceIndex > 0 && this.select.joins[sourceIndex - 1]!.within === null,
+    )
+    const streamedSources = all.filter((sourceIndex) => !lookupSources.includes(sourceIndex))
+    const histories = await Promise.all(streamedSources.map((sourceIndex) => this.#historyOf(sourceIndex)))
     for (const [index, at] of streamedSources.entries()) this.#times?.addSource(at, histories[index]!)
     // Load the table sides first, or existing records would find no match.
     for (const at of lookupSources) {
@@ -275,7 +277,7 @@ export class Query implements ResultMetadata {
     if (this.#isLimitReached) return
     const { kafka } = this.#environment
     const process = (records: readonly ConsumerRecord[]) => this.#process(records, sourceIndexes, view, false)
-    if (this.kind === 'stream' && this.table === null && sourceIndexes.every((at) => at === 0)) {
+    if (this.kind === 'stream' && this.table === null && sourceIndexes.every((sourceIndex) => sourceIndex === 0)) {
       return await readRanges(kafka, ranges, process, options)
     }
     const merger = new TimestampMerger(ranges)
@@ -319,7 +321,7 @@ export class Query implements ResultMetadata {
     const tables = ranges.filter(({ topic }) => isOnlyLookedUp(topic, this.select, this.#inputs.sources))
     const work = [readRanges(kafka, ranges, tablesFirst(kafka, tables, process, readOptions), readOptions)]
     if (this.#times !== null) work.push(watchIdleness(this.#times))
-    await Promise.allSettled(work.map((one) => one.finally(() => ended.abort())))
+    await Promise.allSettled(work.map((task) => task.finally(() => ended.abort())))
     await Promise.all(work)
   }
 
@@ -347,12 +349,12 @@ export class Query implements ResultMetadata {
     await this.#emit(view, isCaughtUp)
   }
 
-  #historyOf(at: number): Promise<PartitionRange[]> {
+  #historyOf(sourceIndex: number): Promise<PartitionRange[]> {
     const { kafka, start = 'beginning' } = this.#environment
     const { sources, bounds } = this.#inputs
     // A pull query ignores `auto.offset.reset`.
-    const defaultStart = this.select.emit === null ? 'beginning' : startOf(sources[at]!, 0, start)
-    return historyOf(kafka, bounds[at]!, this.select.start ?? defaultStart)
+    const defaultStart = this.select.emit === null ? 'beginning' : startOf(sources[sourceIndex]!, 0, start)
+    return historyOf(kafka, bounds[sourceIndex]!, this.select.start ?? defaultStart)
   }
 
   /** For a table, the limit applies to its rows rather than its changes. */
@@ -417,14 +419,18 @@ export class Query implements ResultMetadata {
     return this.#isLimitReached ? (records.at(-1) ?? null) : null
   }
 
-  #feed(at: number, record: ConsumerRecord): Awaitable<void> {
-    const source = this.#inputs.sources[at]!
-    if (at === 0) this.#progress.records++
+  #feed(sourceIndex: number, record: ConsumerRecord): Awaitable<void> {
+    const source = this.#inputs.sources[sourceIndex]!
+    if (sourceIndex === 0) this.#progress.records++
     return after(readRow(source, record, this.#inputs.reader, this.#environment.onProblem), (row) => {
-      const partitionTime = this.#times?.observe(at, record, row !== null && hasEventTime(source, row) ? row.time : -1)
-      if (row === null || this.#superseded.get(at)?.accept(record) === false) return undefined
+      const partitionTime = this.#times?.observe(
+        sourceIndex,
+        record,
+        row !== null && hasEventTime(source, row) ? row.time : -1,
+      )
+      if (row === null || this.#superseded.get(sourceIndex)?.accept(record) === false) return undefined
       return recover(
-        () => this.#topology.process(at, row, this.#dropsLateRecords ? partitionTime : -1),
+        () => this.#topology.process(sourceIndex, row, this.#dropsLateRecords ? partitionTime : -1),
         (error) => {
           throw withRecordContext(error, record)
         },

@@ -119,12 +119,12 @@ export class RecordReader {
   async maskedHeaders({ topic, key, value, headers }: RawRecord): Promise<RecordHeaders> {
     const all = Object.entries(headers)
     const quotes = ([name, values]: (typeof all)[number]): boolean =>
-      [values].flat().some((one) => quotesRecord({ key: name, value: one }))
+      [values].flat().some((value) => quotesRecord({ key: name, value }))
     if (!all.some(quotes)) return headers
     const isTagged =
       (await this.isMasked(topic, value, headers, 'value')) || (await this.isMasked(topic, key, headers, 'key'))
     if (!isTagged) return headers
-    return Object.fromEntries(all.map((one) => (quotes(one) ? [one[0], Buffer.from(MASKED)] : one)))
+    return Object.fromEntries(all.map((header) => (quotes(header) ? [header[0], Buffer.from(MASKED)] : header)))
   }
 
   /** The type of the schema of a value that was read. `ANY` if it has none. */

@@ -71,22 +71,22 @@ export class ResultTable {
   rows(): JsonObject[] {
     const { orderBy, limit } = this.#select
     const results = [...this.#results.values()]
-    if (orderBy.length > 0) results.sort((one, other) => compare(orderBy, one, other))
+    if (orderBy.length > 0) results.sort((left, right) => compare(orderBy, left, right))
     return results.slice(0, limit ?? undefined).map(({ row }) => row!)
   }
 
   /** All rows, by the end of their window, because an active session may have started long ago. */
   rowsByWindow(): JsonObject[] {
     const endOf = ({ window }: Result): number => window?.end ?? 0
-    return [...this.#results.values()].sort((one, other) => endOf(one) - endOf(other)).map(({ row }) => row!)
+    return [...this.#results.values()].sort((left, right) => endOf(left) - endOf(right)).map(({ row }) => row!)
   }
 }
 
 /** Nulls come last. */
-function compare(orderBy: readonly Order[], one: Result, other: Result): number {
+function compare(orderBy: readonly Order[], first: Result, second: Result): number {
   for (const [at, { isDescending }] of orderBy.entries()) {
-    const left = one.order[at]!
-    const right = other.order[at]!
+    const left = first.order[at]!
+    const right = second.order[at]!
     if (left === null || right === null) {
       if (left !== right) return left === null ? 1 : -1
       continue

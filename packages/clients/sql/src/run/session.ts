@@ -120,7 +120,7 @@ export class Session {
     if (command.type !== 'create' || !command.replaces || command.query === null) return
     const { id, applicationId, sink } = command.query
     const running = Array.from(this.#running.values(), ({ query }) => query.applicationId)
-    const earlier = (await applicationsOf(this.#environment.kafka, sink.topic)).filter((one) => !running.includes(one))
+    const earlier = (await applicationsOf(this.#environment.kafka, sink.topic)).filter((id) => !running.includes(id))
     if (!this.#running.has(id) && (earlier.length === 0 || earlier.includes(applicationId))) return
     throw new SqlError(
       `another query has written to ${sink.topic}, and only a SQL server can replace a query in place. To start over: drop ${sink.kind} ${sink.name}`,

@@ -53,8 +53,8 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const steps = new RecordSteps(cpu)
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, cpu)
   const topics = new Map<string, KStream<string, Buffer>>()
-  const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
-    const source = sources[at]!
+  const read = (builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> => {
+    const source = sources[sourceIndex]!
     // A topic is read once, even if a query joins it with itself.
     if (!topics.has(source.topic)) {
       topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })))
@@ -70,7 +70,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
         })
       }
     return topics.get(source.topic)!.processValues(decode, {
-      name: `read-${at}-${source.topic}`,
+      name: `read-${sourceIndex}-${source.topic}`,
       hasEventTime: (row) => hasEventTime(source, row as Row),
     })
   }

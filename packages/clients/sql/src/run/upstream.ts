@@ -184,8 +184,8 @@ function planOf(query: PersistentQuery): QueryPlan {
 
 function buildPlan({ sources, statement }: PersistentQuery): QueryPlan {
   const streams = new Map<string, KStream<string, Row>>()
-  const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
-    const { topic } = sources[at]!
+  const read = (builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> => {
+    const { topic } = sources[sourceIndex]!
     if (!streams.has(topic)) streams.set(topic, builder.stream(topic) as KStream<string, Row>)
     return streams.get(topic)!
   }

@@ -88,7 +88,7 @@ function convert(value: Exclude<Value, null>, type: SqlType, path: string, unwra
       return timeAs(value, 'timestamp')
     case 'ARRAY':
       return Array.isArray(value)
-        ? value.map((one: Value) => coerce(one, type.item, `an item of ${path}`, unwrap))
+        ? value.map((value: Value) => coerce(value, type.item, `an item of ${path}`, unwrap))
         : null
     case 'MAP': {
       const entries = mapEntries(value, unwrap)

@@ -104,7 +104,9 @@ export function refineType(sampled: SqlType, schemas: readonly SqlType[]): SqlTy
   if (sampled.kind === 'ARRAY') return arrayOf(refineType(sampled.item, schemas.map(itemOf)))
   if (sampled.kind === 'STRUCT') {
     const inner = (name: string): SqlType[] =>
-      schemas.flatMap((one) => (one.kind === 'STRUCT' ? (findByName(one.fields, name)?.type ?? []) : itemOf(one)))
+      schemas.flatMap((schema) =>
+        schema.kind === 'STRUCT' ? (findByName(schema.fields, name)?.type ?? []) : itemOf(schema),
+      )
     return structOf(sampled.fields.map(({ name, type }) => ({ name, type: refineType(type, inner(name)) })))
   }
   return sampled === NUMBER && schemas.length > 0 && schemas.every(isNumeric) ? commonType(schemas)! : sampled

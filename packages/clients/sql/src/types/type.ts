@@ -66,37 +66,37 @@ export function digitsOf(type: SqlType): readonly [precision: number, scale: num
 
 /** The common supertype, or null. `ANY` is compatible with every type. */
 export function commonType(types: readonly SqlType[]): SqlType | null {
-  return types.reduce<SqlType | null>((one, other) => one && widen(one, other), ANY)
+  return types.reduce<SqlType | null>((type, other) => type && widen(type, other), ANY)
 }
 
-function widen(one: SqlType, other: SqlType): SqlType | null {
-  if (one.kind === 'ANY') return other
-  if (other.kind === 'ANY' || typeText(one) === typeText(other)) return one
-  if (isNumeric(one) && isNumeric(other)) {
-    if (one.kind === 'DOUBLE' || other.kind === 'DOUBLE') return DOUBLE
-    if (isInteger(one) && isInteger(other)) return BIGINT
-    const [left, right] = [digitsOf(one), digitsOf(other)]
+function widen(first: SqlType, second: SqlType): SqlType | null {
+  if (first.kind === 'ANY') return second
+  if (second.kind === 'ANY' || typeText(first) === typeText(second)) return first
+  if (isNumeric(first) && isNumeric(second)) {
+    if (first.kind === 'DOUBLE' || second.kind === 'DOUBLE') return DOUBLE
+    if (isInteger(first) && isInteger(second)) return BIGINT
+    const [left, right] = [digitsOf(first), digitsOf(second)]
     if (left === null || right === null) return NUMBER
     const scale = Math.max(left[1], right[1])
     return decimal(Math.max(left[0] - left[1], right[0] - right[1]) + scale, scale)
   }
-  if ('item' in one && one.kind === other.kind) {
-    const item = widen(one.item, itemOf(other))
-    return item && { ...one, item }
+  if ('item' in first && first.kind === second.kind) {
+    const item = widen(first.item, itemOf(second))
+    return item && { ...first, item }
   }
-  if (one.kind !== 'STRUCT' || other.kind !== 'STRUCT' || one.fields.length !== other.fields.length) return null
-  const fields = one.fields.flatMap(({ name, type }, at) => {
-    const both = other.fields[at]!.name === name ? widen(type, other.fields[at]!.type) : null
+  if (first.kind !== 'STRUCT' || second.kind !== 'STRUCT' || first.fields.length !== second.fields.length) return null
+  const fields = first.fields.flatMap(({ name, type }, index) => {
+    const both = second.fields[index]!.name === name ? widen(type, second.fields[index]!.type) : null
     return both === null ? [] : [{ name, type: both }]
   })
-  return fields.length === one.fields.length ? structOf(fields) : null
+  return fields.length === first.fields.length ? structOf(fields) : null
 }
 
 /** Finds an exact match, or else a unique case-insensitive one. */
 export function findByName<T extends { readonly name: string }>(all: readonly T[], name: string): T | undefined {
-  const exact = all.find((one) => one.name === name)
+  const exact = all.find((candidate) => candidate.name === name)
   if (exact !== undefined) return exact
   const upper = name.toUpperCase()
-  const similar = all.filter((one) => one.name.toUpperCase() === upper)
-  return similar.length === 1 ? similar[0] : similar.find((one) => one.name === upper)
+  const similar = all.filter((candidate) => candidate.name.toUpperCase() === upper)
+  return similar.length === 1 ? similar[0] : similar.find((candidate) => candidate.name === upper)
 }

@@ -56,20 +56,20 @@ export class GlobalStores {
       await this.#byTopic.get(records[0]!.topic)!.apply(records)
       return null
     }
-    const restoreRanges = ends.map(({ topic, partition, offset }, at) => ({
+    const restoreRanges = ends.map(({ topic, partition, offset }, index) => ({
       topic,
       partition,
-      from: starts[at]!.offset,
+      from: starts[index]!.offset,
       to: offset,
     }))
     const topicIds = ends.map(({ topic }) => kafka.engine.metadata.topic(topic)?.id)
     await readRanges(kafka, restoreRanges, apply, isolation)
-    const followRanges = restoreRanges.map((range, at) => ({
+    const followRanges = restoreRanges.map((range, index) => ({
       ...range,
       from: range.to,
       to: null,
-      observedEpoch: ends[at]!.leaderEpoch,
-      topicId: topicIds[at],
+      observedEpoch: ends[index]!.leaderEpoch,
+      topicId: topicIds[index],
     }))
     const options = { ...isolation, signal: this.#stop.signal, includesNewPartitions: true, requiresSameLog: true }
     this.#following = readRanges(kafka, followRanges, apply, options).catch((error: Error) => {

@@ -37,7 +37,11 @@ export function upstreamWatermark(
   commits: Commits,
 ): number {
   return combineWatermarks(lineage.ofTopic(topic), (upstream) =>
-    Math.min(...partitions.filter((one) => one.topic === upstream).map((one) => commits(one).watermark)),
+    Math.min(
+      ...partitions
+        .filter((partition) => partition.topic === upstream)
+        .map((partition) => commits(partition).watermark),
+    ),
   )
 }
 
@@ -58,11 +62,11 @@ export class GroupProgress {
   async commits(signal: AbortSignal): Promise<Commits> {
     const committed = await this.#kafka.admin().groups.committed(this.#applicationId, { signal, isShareGroup: false })
     const byPartition = new Map(
-      committed.map((one) => {
-        const metadata = decodeMetadata([one])
-        const watermark = metadata.get(watermarkKey(one.topic)) ?? -1
+      committed.map((commit) => {
+        const metadata = decodeMetadata([commit])
+        const watermark = metadata.get(watermarkKey(commit.topic)) ?? -1
         const time = Math.max(watermark, committedPartitionTime(metadata))
-        return [partitionKey(one), { offset: one.offset, watermark, time }]
+        return [partitionKey(commit), { offset: commit.offset, watermark, time }]
       }),
     )
     return (partition) => byPartition.get(partitionKey(partition)) ?? { offset: 0, watermark: -1, time: -1 }
@@ -82,7 +86,7 @@ export class GroupProgress {
     const sources = path.filter((topic) => !lineage.isRepartitionTopic(topic))
     const partitions = await this.#untilRead(sources, signal)
     if (extent === 'watermarks') await this.#until((commits) => this.#isLevel(partitions, commits), signal)
-    for (const topic of path.filter((one) => lineage.isRepartitionTopic(one))) {
+    for (const topic of path.filter((name) => lineage.isRepartitionTopic(name))) {
       const ends = await this.#untilRead([topic], signal)
       partitions.push(...ends)
       if (extent === 'records') continue

@@ -84,7 +84,7 @@ export class KafkaStreams {
   /** Returns this process's counters since it started. */
   metrics(): Readonly<StreamsMetrics> {
     const all = [this.#metrics, ...this.#workers.map(({ metrics }) => metrics)]
-    const sum = (name: keyof StreamsMetrics): number => all.reduce((total, one) => total + one[name], 0)
+    const sum = (name: keyof StreamsMetrics): number => all.reduce((total, metrics) => total + metrics[name], 0)
     return {
       droppedRecords: sum('droppedRecords'),
       lateRecords: sum('lateRecords'),
@@ -215,7 +215,11 @@ export class KafkaStreams {
   async #run(): Promise<void> {
     const { kafka, applicationId, stateDir, numStreamThreads = 1, threadModule } = this.#options
     const stop = (): void => void this.#stop()
-    const role = connectToMainThread({ applicationId, query: (one) => this.#queries.queryThread(one), close: stop })
+    const role = connectToMainThread({
+      applicationId,
+      query: (request) => this.#queries.queryThread(request),
+      close: stop,
+    })
     if (stateDir !== undefined) {
       // Only applications with a `stateDir` load the native database.
       const state = await import('@ottla/streams-state').catch(throwLmdbLoadError)
@@ -230,7 +234,7 @@ export class KafkaStreams {
     if (processId !== newId) await removeDeadMembers(kafka, applicationId, processId)
     this.#workers = Array.from(
       { length: numStreamThreads - 1 },
-      (_, at) => new StreamWorker(threadModule!, { applicationId, processId, number: at + 2 }),
+      (_, index) => new StreamWorker(threadModule!, { applicationId, processId, number: index + 2 }),
     )
     // If one thread ends, all of them end.
     const workerExits = Promise.all(this.#workers.map(({ ended }) => ended.finally(stop)))
@@ -316,7 +320,9 @@ export class KafkaStreams {
   async #recover(error: unknown): Promise<void> {
     // `close` ends the retries of requests to the registry.
     if (this.#isClosed && isRegistryFailure(error)) return
-    const notCached = causeOf(error, (one) => one instanceof SchemaNotCachedError) as SchemaNotCachedError | undefined
+    const notCached = causeOf(error, (cause) => cause instanceof SchemaNotCachedError) as
+      | SchemaNotCachedError
+      | undefined
     if (notCached !== undefined) await notCached.loading
     else if (!isRecoverable(error)) throw error
     const { kafka, applicationId } = this.#options

@@ -95,7 +95,7 @@ export function encodeAssignmentInfo({ active, standby, hosts, errorCode }: Assi
   }
   writeVersions(writer)
   // Java sorts the assigned partitions, and expects each partition's task at the same index.
-  const inputs = active.flatMap(({ id, partitions }) => partitions.map((one) => ({ id, ...one })))
+  const inputs = active.flatMap(({ id, partitions }) => partitions.map((partition) => ({ id, ...partition })))
   inputs.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
   writeList(writer, inputs, ({ id }) => writeTask(id))
   writeList(writer, standby, ({ id, partitions }) => {
@@ -142,7 +142,7 @@ export function decodeAssignmentInfo(bytes: Buffer): DecodedAssignment {
 
 /** Writes a topic index, then each host's active partitions, then its standby partitions. */
 function writeHosts(writer: Writer, hosts: readonly HostTasks[]): void {
-  const partitionsOf = (tasks: readonly TaskPartitions[]): TopicPartition[] => tasks.flatMap((one) => one.partitions)
+  const partitionsOf = (tasks: readonly TaskPartitions[]): TopicPartition[] => tasks.flatMap((task) => task.partitions)
   const all = hosts.flatMap(({ active, standby }) => partitionsOf([...active, ...standby]))
   const topics = [...new Set(all.map(({ topic }) => topic))]
   writeList(writer, [...topics.entries()], ([number, topic]) => {
@@ -150,10 +150,10 @@ function writeHosts(writer: Writer, hosts: readonly HostTasks[]): void {
     writer.string(topic)
   })
   for (const kind of ['active', 'standby'] as const) {
-    writeList(writer, hosts, (one) => {
-      writer.string(one.host)
-      writer.int32(one.port)
-      writeList(writer, partitionsOf(one[kind]), ({ topic, partition }) => {
+    writeList(writer, hosts, (endpoint) => {
+      writer.string(endpoint.host)
+      writer.int32(endpoint.port)
+      writeList(writer, partitionsOf(endpoint[kind]), ({ topic, partition }) => {
         writer.int32(topics.indexOf(topic))
         writer.int32(partition)
       })
@@ -183,7 +183,7 @@ function writeTaskId(writer: Writer, id: string): void {
   for (const number of id.split('_')) writer.int32(Number(number))
 }
 
-function writeList<T>(writer: Writer, list: readonly T[], write: (one: T) => void): void {
+function writeList<T>(writer: Writer, list: readonly T[], write: (item: T) => void): void {
   writer.count(list.length)
   for (const one of list) write(one)
 }

@@ -15,7 +15,7 @@ export async function resetOffsets(
     if (policy === 'earliest') continue
     const own = partitions.filter(({ topic }) => topics.includes(topic))
     const committed = await consumer.committed(own)
-    for (const one of own.filter((_, at) => committed[at] === null)) {
+    for (const one of own.filter((_, index) => committed[index] === null)) {
       if (policy === 'none') {
         throw new StreamsError(
           'NO_OFFSET',

@@ -35,7 +35,7 @@ export class RecordCollector {
     for (const [topic, waiting] of this.#records) {
       // A producer error does not identify the failed record, so skippable records are sent individually.
       const canSkip = transaction === null && waiting.some(({ refused }) => refused !== undefined)
-      for (const group of canSkip ? waiting.map((one) => [one]) : [waiting]) this.#send(transaction, topic, group)
+      for (const group of canSkip ? waiting.map((record) => [record]) : [waiting]) this.#send(transaction, topic, group)
     }
     this.#records.clear()
     if (this.#unconfirmed > MAX_UNCONFIRMED) await this.#producer.flush()

@@ -128,7 +128,7 @@ function changelogApplier(
     await task.codecs.prepareFor(
       topic,
       records,
-      (one) => store.serializedIn?.(one) ?? { key: one.key, values: [one.value] },
+      (entry) => store.serializedIn?.(entry) ?? { key: entry.key, values: [entry.value] },
     )
     metrics.restoredRecords += records.length
     const position = { offset: offset + 1, leaderEpoch }

@@ -14,7 +14,7 @@ export function retryingRegistry({ engine }: Kafka, isClosed: () => boolean): Re
       const deadline = engine.deadline(undefined)
       for (let attempt = 1; ; attempt++) {
         const response = registry.request(method, path, body)
-        const status = await response.then((one) => one.status).catch(() => null)
+        const status = await response.then((received) => received.status).catch(() => null)
         if (status !== null && !isTransientStatus(status)) return await response
         if (attempt === 1) {
           engine.world.logger.log('warn', 'the schema registry is not available', { url: registry.url })

@@ -62,7 +62,9 @@ export class SavedState {
     )
     return (changelogs[0]?.partitions ?? []).flatMap((_, partition) => {
       const checkpoints = stores.map(({ name }) => this.#dir.checkpointOf(`${name}/${partition}`))
-      if (checkpoints.some((checkpoint, at) => checkpoint === null || checkpoint.topicId !== changelogs[at]?.id)) {
+      if (
+        checkpoints.some((checkpoint, index) => checkpoint === null || checkpoint.topicId !== changelogs[index]?.id)
+      ) {
         return []
       }
       return [[taskId(subTopology, partition), checkpoints.reduce((sum, checkpoint) => sum + checkpoint!.offset, 0)]]

@@ -296,7 +296,7 @@ export class StreamThread {
   #flushIfIdle(now: number): void {
     if (!this.#wantsIdleFlush || now < this.#nextIdleFlush) return
     const { paused } = this.#consumer
-    const isPaused = ({ topic }: TopicPartition): boolean => paused.some((one) => one.topic === topic)
+    const isPaused = ({ topic }: TopicPartition): boolean => paused.some((partition) => partition.topic === topic)
     if (this.#consumer.lag().some((lag) => (lag.records ?? 0) > 0 && !isPaused(lag))) return
     this.#nextIdleFlush = now + IDLE_FLUSH_MS
     for (const { task } of this.tasks.values()) task.flushCaches()
@@ -442,7 +442,7 @@ export class StreamThread {
   #newStandby(id: string): Task | null {
     const [subTopology, partition] = id.split('_').map(Number)
     // During an update of the application, the leader of a classic group may have another topology.
-    const part = this.#subTopologies.find((one) => one.id === subTopology)
+    const part = this.#subTopologies.find((candidate) => candidate.id === subTopology)
     return part === undefined ? null : this.#newTask(part, partition!)
   }
 
@@ -534,7 +534,7 @@ export class StreamThread {
 
   #tasksWith(partitions: readonly TopicPartition[]): string[] {
     const has = ({ topic, partition }: TopicPartition): boolean =>
-      partitions.some((one) => one.topic === topic && one.partition === partition)
+      partitions.some((candidate) => candidate.topic === topic && candidate.partition === partition)
     return [...this.tasks].filter(([, { inputs }]) => inputs.some(has)).map(([id]) => id)
   }
 

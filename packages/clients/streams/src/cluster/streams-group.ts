@@ -21,7 +21,7 @@ export function subtopologiesOf(applicationId: string, topology: Topology): Stre
     const external = inputs.filter((topic) => !isInternal(topic))
     const internal = inputs.filter(isInternal)
     const indexesIn = (list: readonly string[], topics: readonly string[]): number[] =>
-      list.flatMap((topic, at) => (topics.includes(topic) ? at : []))
+      list.flatMap((topic, index) => (topics.includes(topic) ? index : []))
     const changelogs = storesOf(topology, subTopology).map((store) =>
       topicInfo(changelogTopic(applicationId, store.name), 0, changelogConfigs(store)),
     )

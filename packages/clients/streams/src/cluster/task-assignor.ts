@@ -46,7 +46,7 @@ export function assignTasks(
 ): Map<string, MemberAssignment> {
   const members = group
     .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
-    .map((one): Member => ({ ...one, info: decodeSubscriptionInfo(one.userData!), active: [], standby: [] }))
+    .map((member): Member => ({ ...member, info: decodeSubscriptionInfo(member.userData!), active: [], standby: [] }))
   const errorCode = members.some(({ info }) => info?.errorCode === SHUTDOWN_REQUESTED) ? SHUTDOWN_REQUESTED : 0
   if (errorCode === 0) distributeTasks(tasksOf(subTopologies, counts, members), members, replicas)
   const hosts = hostsOf(members)
@@ -77,7 +77,9 @@ function tasksOf(
   for (let partition = 0, end = Math.max(0, ...counts.values()); partition < end; partition++) {
     for (const { id, topics, hasState } of subTopologies) {
       const inputs = topics.filter((topic) => partition < (counts.get(topic) ?? 0))
-      const owner = inputs.map((topic) => owners.get(`${topic}/${partition}`)).find((one) => one !== undefined)
+      const owner = inputs
+        .map((topic) => owners.get(`${topic}/${partition}`))
+        .find((candidate) => candidate !== undefined)
       const partitions = inputs.map((topic) => ({ topic, partition }))
       if (inputs.length > 0) tasks.push({ id: taskId(id, partition), partitions, hasState, owner })
     }

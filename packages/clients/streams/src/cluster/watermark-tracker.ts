@@ -75,15 +75,16 @@ export class WatermarkTracker {
       ...end,
       ...this.#activityOf(end, commits, writtenUpToMs.get(end.topic) ?? nowMs),
     }))
-    const partitionsOf = (topic: string): typeof partitions => partitions.filter((one) => one.topic === topic)
+    const partitionsOf = (topic: string): typeof partitions =>
+      partitions.filter((partition) => partition.topic === topic)
     const idleTopics = new Set<string>()
     for (const { topic, peers, idleness } of this.#sources) {
       const watermark = idleness.update(peers.flatMap(partitionsOf), nowMs)
-      const idle = partitionsOf(topic).filter((one) => idleness.isIdle(one))
+      const idle = partitionsOf(topic).filter((partition) => idleness.isIdle(partition))
       for (const end of idle) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
       if (idle.length === partitionsOf(topic).length) idleTopics.add(topic)
     }
-    for (const topic of lineage.topics.filter((one) => lineage.isRepartitionTopic(one))) {
+    for (const topic of lineage.topics.filter((topic) => lineage.isRepartitionTopic(topic))) {
       const watermark = upstreamWatermark(lineage, topic, ends, commits)
       for (const end of partitionsOf(topic)) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
       const isUpstreamIdle = [...lineage.ofTopic(topic).keys()].every((upstream) => idleTopics.has(upstream))

@@ -9,7 +9,7 @@ import { forwarder } from './table-steps.ts'
 
 export interface SessionAggregation<K, V, A> extends Aggregation<K, V, A> {
   /** Combines the results of two sessions that have become one. */
-  readonly merge: (key: K, one: A | null, other: A) => Awaitable<A | null>
+  readonly merge: (key: K, left: A | null, right: A) => Awaitable<A | null>
 }
 
 interface Update<A> {
@@ -36,8 +36,8 @@ export function aggregateSessions<K, V, A>(
       const run = (): Awaitable<Update<A> | null> => {
         const merged = store.findSessions(key, timestamp - gapMs, timestamp + gapMs)
         const window = {
-          start: Math.min(timestamp, ...merged.map((one) => one.window.start)),
-          end: Math.max(timestamp, ...merged.map((one) => one.window.end)),
+          start: Math.min(timestamp, ...merged.map((session) => session.window.start)),
+          end: Math.max(timestamp, ...merged.map((session) => session.window.end)),
         }
         if (window.end < closeTime) return null
         const result = combine(aggregation, key, value, merged)
@@ -62,9 +62,13 @@ function combine<K, V, A>(
   let result: Awaitable<A | null> = initial()
   for (const { value: other } of merged) {
     result =
-      result instanceof Promise ? result.then((one: A | null) => merge(key, one, other)) : merge(key, result, other)
+      result instanceof Promise
+        ? result.then((aggregate: A | null) => merge(key, aggregate, other))
+        : merge(key, result, other)
   }
-  return result instanceof Promise ? result.then((one: A | null) => next(key, value, one)) : next(key, value, result)
+  return result instanceof Promise
+    ? result.then((aggregate: A | null) => next(key, value, aggregate))
+    : next(key, value, result)
 }
 
 /** Deletes the old sessions, and stores the new one. */

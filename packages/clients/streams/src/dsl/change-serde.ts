@@ -13,8 +13,8 @@ const BOTH_VALUES = 2
 
 /** The serde for the changes of a table in a repartition topic. The format matches Java's. */
 export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
-  const changeOf = (one: Awaitable<V | null>, other: Awaitable<V | null>): Awaitable<Change<V>> =>
-    after(bothOf(one, other), ([newValue, oldValue]) => ({ newValue, oldValue }))
+  const changeOf = (left: Awaitable<V | null>, right: Awaitable<V | null>): Awaitable<Change<V>> =>
+    after(bothOf(left, right), ([newValue, oldValue]) => ({ newValue, oldValue }))
   return {
     serialize: ({ newValue, oldValue }, context) =>
       after(

@@ -84,7 +84,7 @@ export class CogroupedKStream<K, A> {
       aggregate: (initializer, merger, options = {}) =>
         this.#table(options, (store, serdes) => {
           const parts = sessionWindowSpec<K, unknown, A>(windows, store, serdes, options)
-          const merge = merger as (key: K, one: A | null, other: A) => Awaitable<A>
+          const merge = merger as (key: K, left: A | null, right: A) => Awaitable<A>
           return { ...parts, step: (next) => parts.step({ initial: initializer, next, merge }) }
         }),
     }
@@ -101,12 +101,12 @@ export class CogroupedKStream<K, A> {
     const { key } = this.#inputs[0]!.group.serdes
     const result = make(storeName, { key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>)
     const { serdes, store, view, timing } = result
-    const steps = this.#inputs.map(({ next }, at) => {
-      const name = graph.name(prefix, options.name && `${options.name}-cogroup-agg-${at}`)
+    const steps = this.#inputs.map(({ next }, index) => {
+      const name = graph.name(prefix, options.name && `${options.name}-cogroup-agg-${index}`)
       const supplier = result.step(next)
       return graph.add({
         name,
-        parents: [sources[at]!],
+        parents: [sources[index]!],
         timing,
         write: (topology, parents) => {
           topology.addStep({ name, supplier, parents }).addStateStore(store, name)
@@ -138,7 +138,7 @@ export interface SessionWindowedCogroupedKStream<K, A> {
    */
   aggregate(
     initializer: () => A,
-    merger: (key: K, one: A, other: A) => Awaitable<A>,
+    merger: (key: K, left: A, right: A) => Awaitable<A>,
     options?: WindowStoreOptions<A>,
   ): KTable<Windowed<K>, A>
 }

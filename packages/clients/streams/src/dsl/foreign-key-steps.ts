@@ -40,7 +40,7 @@ export function subscribe<K, V, F>(
   return (context) => {
     const hash = hashOf(context)
     const codec = context.codecOf(foreign.topic)({ key: foreign.key, value: bytes() }, '-fk')
-    const isSame = (one: F, other: F | null): boolean => other !== null && codec.idOf(one) === codec.idOf(other)
+    const isSame = (left: F, right: F | null): boolean => right !== null && codec.idOf(left) === codec.idOf(right)
     return (record) => {
       const { key, value: change, origin } = record as StreamRecord<K, RowChange<V>>
       const { newValue, oldValue } = change

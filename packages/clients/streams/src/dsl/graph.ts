@@ -117,7 +117,7 @@ export class Graph {
   }
 }
 
-function hasSameOptions(one: ConsumedOptions = {}, other: ConsumedOptions = {}): boolean {
-  const [policy, otherPolicy] = [one, other].map((options) => JSON.stringify(options.offsetResetPolicy ?? 'earliest'))
-  return one.timestampExtractor === other.timestampExtractor && policy === otherPolicy
+function hasSameOptions(left: ConsumedOptions = {}, right: ConsumedOptions = {}): boolean {
+  const [policy, otherPolicy] = [left, right].map((options) => JSON.stringify(options.offsetResetPolicy ?? 'earliest'))
+  return left.timestampExtractor === right.timestampExtractor && policy === otherPolicy
 }

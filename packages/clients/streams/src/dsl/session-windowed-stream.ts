@@ -34,7 +34,7 @@ export class SessionWindowedKStream<K, V> {
 
   /** Counts the records of each session. */
   count(options: WindowStoreOptions<number> = {}): KTable<Windowed<K>, number> {
-    const merge = (_key: K, one: number | null, other: number): number => one! + other
+    const merge = (_key: K, count: number | null, other: number): number => count! + other
     return this.#table('KSTREAM-AGGREGATE-', { ...counting, merge }, this.#aggregates.forCount(options))
   }
 
@@ -45,7 +45,7 @@ export class SessionWindowedKStream<K, V> {
   ): KTable<Windowed<K>, V> {
     const value = options.value ?? this.#aggregates.serdes.value
     const reduction = reducing<K, V>(reducer)
-    const merge = (key: K, one: V | null, other: V): Awaitable<V | null> => reduction.next(key, other, one)
+    const merge = (key: K, left: V | null, right: V): Awaitable<V | null> => reduction.next(key, right, left)
     return this.#table('KSTREAM-REDUCE-', { ...reduction, merge }, { ...options, value })
   }
 
@@ -56,7 +56,7 @@ export class SessionWindowedKStream<K, V> {
   aggregate<A>(
     initializer: () => A,
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
-    merger: (key: K, one: A, other: A) => Awaitable<A>,
+    merger: (key: K, left: A, right: A) => Awaitable<A>,
     options: WindowStoreOptions<A> = {},
   ): KTable<Windowed<K>, A> {
     const aggregation = { initial: initializer, next: aggregator, merge: merger } as SessionAggregation<K, V, A>

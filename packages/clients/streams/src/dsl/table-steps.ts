@@ -63,6 +63,6 @@ export function tableToStream(): ProcessorSupplier {
 }
 
 /** Waits for both results only if one of them is async. */
-export function bothOf<A, B>(one: Awaitable<A>, other: Awaitable<B>): Awaitable<[A, B]> {
-  return one instanceof Promise || other instanceof Promise ? Promise.all([one, other]) : [one, other]
+export function bothOf<A, B>(left: Awaitable<A>, right: Awaitable<B>): Awaitable<[A, B]> {
+  return left instanceof Promise || right instanceof Promise ? Promise.all([left, right]) : [left, right]
 }

@@ -316,5 +316,5 @@ function timingOf(node: GraphNode): WindowTiming {
   if (node.parents.length === 0) {
     throw new StreamsError('INVALID_TOPOLOGY', '`untilWindowCloses` requires a windowed table: use `windowedBy`')
   }
-  return node.parents.map(timingOf).reduce((one, other) => (other.graceMs > one.graceMs ? other : one))
+  return node.parents.map(timingOf).reduce((longest, other) => (other.graceMs > longest.graceMs ? other : longest))
 }

@@ -22,13 +22,17 @@ export interface StoreQuery extends Required<WindowRange> {
 export type QueryResponse = readonly (Omit<Entry, 'key' | 'value'> & { readonly key: string; readonly value: string })[]
 
 export function encodeEntries(entries: readonly Entry[]): QueryResponse {
-  return entries.map((one) => ({ ...one, key: one.key.toString('base64'), value: one.value.toString('base64') }))
+  return entries.map((entry) => ({
+    ...entry,
+    key: entry.key.toString('base64'),
+    value: entry.value.toString('base64'),
+  }))
 }
 
 export function decodeEntries(response: QueryResponse): Entry[] {
-  return response.map((one) => ({
-    ...one,
-    key: Buffer.from(one.key, 'base64'),
-    value: Buffer.from(one.value, 'base64'),
+  return response.map((entry) => ({
+    ...entry,
+    key: Buffer.from(entry.key, 'base64'),
+    value: Buffer.from(entry.value, 'base64'),
   }))
 }

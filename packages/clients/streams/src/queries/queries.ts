@@ -99,7 +99,7 @@ export class Queries {
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = range
     const count = await this.#partitionCount(store)
     const partitioner = this.#options.topology().storePartitioners.get(store) ?? partitionOfKey
-    const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitioner(key, count)]
+    const partitions = key === null ? Array.from({ length: count }, (_, index) => index) : [partitioner(key, count)]
     const storeQuery = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
     const responses = await Promise.all(partitions.map((partition) => this.#execute({ ...storeQuery, partition })))
     const entries = responses.flatMap(decodeEntries).slice(0, limit)
@@ -108,7 +108,7 @@ export class Queries {
     const read = (entry: Entry, part: SerdeContext['part']): unknown =>
       serdes[part].deserialize(entry[part], this.#contextOf(store, part))
     return await Promise.all(
-      entries.map(async (one) => ({ ...one, key: await read(one, 'key'), value: await read(one, 'value') })),
+      entries.map(async (entry) => ({ ...entry, key: await read(entry, 'key'), value: await read(entry, 'value') })),
     )
   }
 
@@ -151,7 +151,7 @@ export class Queries {
       .find(({ nodes }) => nodes.some((node) => node.type === 'processor' && node.stores.has(store)))!
     const topics = sourceTopics(applicationId, topology(), part)
     const owner = this.#members.find(({ assignment }) =>
-      assignment.some((one) => one.partition === partition && topics.includes(one.topic)),
+      assignment.some((assigned) => assigned.partition === partition && topics.includes(assigned.topic)),
     )
     if (owner === undefined) return undefined
     const info = owner.userData && decodeSubscriptionInfo(owner.userData)

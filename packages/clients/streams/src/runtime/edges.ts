@@ -111,7 +111,9 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
     return after(partitionCount(topic), (count) => {
       const chosen = partitioner?.(record.key, record.value, count, topic)
       if (chosen !== undefined) {
-        return [chosen].flat().map((one) => ({ ...written, partition: validatePartition(one, count, topic) }))
+        return [chosen]
+          .flat()
+          .map((chosenPartition) => ({ ...written, partition: validatePartition(chosenPartition, count, topic) }))
       }
       // All windows of a key have the partition of the key.
       const inner = written.key && windowed?.innerBytes(written.key)
@@ -122,8 +124,8 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
     const topic = typeof output.topic === 'string' ? output.topic : chosenTopic(output.topic, record)
     const { registry, isInternal = false, encryption } = output.topicContextOf(topic)
     let sent = record
-    const addHeader: SerdeContext['addHeader'] = (name, one) => {
-      sent = { ...sent, headers: { ...sent.headers, [name]: toBuffer(one) } }
+    const addHeader: SerdeContext['addHeader'] = (name, headerValue) => {
+      sent = { ...sent, headers: { ...sent.headers, [name]: toBuffer(headerValue) } }
     }
     const key = markHandled(
       encodeMaybeAsync(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader, encryption }),

@@ -43,7 +43,7 @@ export class PlaintextGuard implements EncryptionObserver {
 
   get hasDecrypted(): boolean {
     if (this.#decrypted.size > 0) return true
-    return this.#globals.size > 0 && [...this.#globals].some((one) => one.hasDecrypted)
+    return this.#globals.size > 0 && [...this.#globals].some((globalStore) => globalStore.hasDecrypted)
   }
 
   /** Call it after serializing `value`, and before the bytes leave the task. Throws StreamsError. */

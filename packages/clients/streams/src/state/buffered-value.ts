@@ -65,7 +65,7 @@ export function decodeBuffered(bytes: Buffer): BufferedValue {
 export function flattenHeaders(headers: RecordHeaders): (readonly [name: string, value: Buffer | null])[] {
   return Object.entries(headers).flatMap(([name, values]) =>
     (Array.isArray(values) ? (values as readonly (Buffer | null)[]) : [values as Buffer | null]).map(
-      (one) => [name, one] as const,
+      (value) => [name, value] as const,
     ),
   )
 }

@@ -103,9 +103,9 @@ export class StoreCache {
     let headers: Record<string, RecordHeaders[string]> | null = null
     for (const name in cause.headers) {
       const header = cause.headers[name] as Buffer | null | (Buffer | null)[]
-      const copy = (one: Buffer | null): Buffer | null => {
-        bytes += name.length + (one?.length ?? 0)
-        return one && Buffer.from(one)
+      const copy = (source: Buffer | null): Buffer | null => {
+        bytes += name.length + (source?.length ?? 0)
+        return source && Buffer.from(source)
       }
       headers ??= Object.create(null) as Record<string, RecordHeaders[string]>
       headers[name] = Array.isArray(header) ? header.map(copy) : copy(header)

@@ -65,7 +65,10 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   fetch(key: K, window: Window): V | null {
-    return this.findSessions(key, window.end, window.start).find((one) => one.window.end === window.end)?.value ?? null
+    return (
+      this.findSessions(key, window.end, window.start).find((session) => session.window.end === window.end)?.value ??
+      null
+    )
   }
 
   /** `value` null deletes the session. With a cache, the change is buffered. */

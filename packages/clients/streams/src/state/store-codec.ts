@@ -80,14 +80,14 @@ export class StoreCodec<K, V> {
   /** Loads the schemas for encoding. Returns the pending loads. */
   prepare(): Promise<void>[] {
     return [this.#key.prepare?.(this.#keyContext), this.#value.prepare?.(this.#valueContext)].flatMap(
-      (one) => one ?? [],
+      (loading) => loading ?? [],
     )
   }
 
   /** Loads the schemas for decoding these bytes. Returns the pending loads. */
   prepareFor({ key, values }: Serialized): Promise<void>[] {
     const all = values.map((value) => value && this.#value.prepareFor?.(value, this.#valueContext))
-    return [key && this.#key.prepareFor?.(key, this.#keyContext), ...all].flatMap((one) => one ?? [])
+    return [key && this.#key.prepareFor?.(key, this.#keyContext), ...all].flatMap((loading) => loading ?? [])
   }
 
   encodeKey(key: K): Buffer {

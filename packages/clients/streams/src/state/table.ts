@@ -36,22 +36,22 @@ export function timeId(time: number): string {
 }
 
 /** Writes the bytes of `timeId`. Returns the end position. */
-export function writeTime(bytes: Buffer, at: number, time: number): number {
+export function writeTime(bytes: Buffer, position: number, time: number): number {
   const shifted = biased(time)
   const high = Math.floor(shifted / 2 ** 32)
-  bytes[at] = high >>> 16
-  bytes[at + 1] = high >>> 8
-  bytes[at + 2] = high
-  return bytes.writeInt32BE(shifted | 0, at + 3)
+  bytes[position] = high >>> 16
+  bytes[position + 1] = high >>> 8
+  bytes[position + 2] = high
+  return bytes.writeInt32BE(shifted | 0, position + 3)
 }
 
 function biased(time: number): number {
   return Math.min(Math.max(time, -TIME_BIAS), MAX_TIME) + TIME_BIAS
 }
 
-export function readTime(id: string, at: number): number {
+export function readTime(id: string, position: number): number {
   let time = 0
-  for (let n = at; n < at + TIME_LENGTH; n++) time = time * 256 + id.charCodeAt(n)
+  for (let n = position; n < position + TIME_LENGTH; n++) time = time * 256 + id.charCodeAt(n)
   return time - TIME_BIAS
 }
 

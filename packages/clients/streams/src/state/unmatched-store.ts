@@ -115,7 +115,7 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   }
 
   serializedIn({ key, value }: RawRecord): Serialized {
-    const values = value === null ? [] : decodeList(value).map((one) => one.subarray(1))
+    const values = value === null ? [] : decodeList(value).map((entry) => entry.subarray(1))
     return { key: key?.subarray(KEY_PREFIX_BYTES) ?? null, values }
   }
 

@@ -6,7 +6,7 @@ export interface IndexOptions<V> {
   /** Its last occurrence in a key separates the indexed value from the primary key. Must be ASCII. */
   readonly separator: string
   /** Chooses among matching rows with equal timestamps. The greatest wins. */
-  compare(one: V, other: V): number
+  compare(left: V, right: V): number
   /** Receives the number of rows that a lookup has visited so far, and may throw to bound it. */
   onVisit(rows: number): void
 }
@@ -46,8 +46,8 @@ export class VersionedIndex<K, V> extends VersionedStore<K, V> {
     return sizedId(id.slice(0, split)) + sizedId(id.slice(split))
   }
 
-  #compare(one: Stored, other: Stored): number {
-    return one.timestamp - other.timestamp || this.#options.compare(this.decode(one), this.decode(other))
+  #compare(left: Stored, right: Stored): number {
+    return left.timestamp - right.timestamp || this.#options.compare(this.decode(left), this.decode(right))
   }
 
   /** Visits the rows that have had a value, and forgets those that lost it before the retained history. */

@@ -41,8 +41,8 @@ export class TestInputTopic<K, V> {
     options: { readonly timestamp?: number; readonly headers?: RecordHeaders } = {},
   ): Promise<void> {
     let { timestamp = this.#now(), headers = NO_HEADERS } = options
-    const addHeader = (name: string, one: Encoded): void => {
-      headers = { ...headers, [name]: toBuffer(one) }
+    const addHeader = (name: string, value: Encoded): void => {
+      headers = { ...headers, [name]: toBuffer(value) }
     }
     const context = { topic: this.#topic.name, registry: this.#registry, addHeader }
     const keyBytes = await encodeMaybeAsync(this.#topic.key, key, { ...context, part: 'key' })

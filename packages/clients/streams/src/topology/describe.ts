@@ -32,7 +32,7 @@ function subTopology({ id, nodes, isGlobal }: SubTopology): string {
     const [source, processor] = nodes.map(({ name }) => text(described.get(name)!))
     return `  Sub-topology: ${id} for global store (will not generate tasks)\n    ${source}\n    ${processor}\n`
   }
-  const lines = [...described.values()].sort(compare).map((one) => `    ${text(one)}\n`)
+  const lines = [...described.values()].sort(compare).map((node) => `    ${text(node)}\n`)
   return `  Sub-topology: ${id}\n${lines.join('')}\n`
 }
 
@@ -54,15 +54,15 @@ function names(nodes: readonly NodeDescription[]): string {
   return nodes.length === 0 ? 'none' : nodes.map(({ node }) => node.name).join(', ')
 }
 
-function grow(one: NodeDescription, by: number): void {
-  one.size += by
-  for (const before of one.predecessors) grow(before, by)
+function grow(node: NodeDescription, by: number): void {
+  node.size += by
+  for (const before of node.predecessors) grow(before, by)
 }
 
 /** Java sorts neighbours while it still counts sizes, so their order depends on the sizes at that time. */
-function insert(sorted: NodeDescription[], one: NodeDescription): void {
-  const at = sorted.findIndex((other) => compare(one, other) < 0)
-  sorted.splice(at < 0 ? sorted.length : at, 0, one)
+function insert(sorted: NodeDescription[], node: NodeDescription): void {
+  const at = sorted.findIndex((other) => compare(node, other) < 0)
+  sorted.splice(at < 0 ? sorted.length : at, 0, node)
 }
 
 function compare(a: NodeDescription, b: NodeDescription): number {

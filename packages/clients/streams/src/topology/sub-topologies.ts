@@ -14,14 +14,14 @@ export interface SubTopology {
  */
 export function subTopologiesOf(topology: Topology): SubTopology[] {
   const groups = new Map<string, Set<string>>()
-  const join = (one: string, other: string): void => {
-    const from = groups.get(other)
-    const into = groups.get(one) ?? new Set([one])
-    for (const name of from ?? [other]) {
+  const join = (left: string, right: string): void => {
+    const from = groups.get(right)
+    const into = groups.get(left) ?? new Set([left])
+    for (const name of from ?? [right]) {
       into.add(name)
       groups.set(name, into)
     }
-    groups.set(one, into)
+    groups.set(left, into)
   }
   const firstUser = new Map<string, string>()
   for (const node of topology.nodes.values()) {

@@ -28,7 +28,7 @@ export class Idleness {
   /** Returns the watermark of the idle partitions. Call it periodically, with the time of a monotonic clock. */
   update(partitions: readonly PartitionActivity[], nowMs: number): number {
     const settledTime = this.settle(Math.max(...partitions.map(({ time }) => time)), nowMs)
-    return Math.min(settledTime, ...partitions.filter((one) => !this.isIdle(one)).map(({ time }) => time))
+    return Math.min(settledTime, ...partitions.filter((partition) => !this.isIdle(partition)).map(({ time }) => time))
   }
 
   /** Notes the newest event time, and returns the one that had been reached a whole timeout ago, or -1. */

@@ -26,7 +26,7 @@ export class RequestBatcher<T, R> {
       this.#waiting = []
       try {
         const results = await this.#send(batch.map(({ item }) => item))
-        batch.forEach(({ resolve }, at) => resolve(results[at]!))
+        batch.forEach(({ resolve }, index) => resolve(results[index]!))
       } catch (error) {
         for (const { reject } of batch) reject(error)
       }

@@ -62,12 +62,12 @@ export async function changeResources<R extends ConfigResourceKey>(
   const refusals = resources.map((resource) =>
     count.get(keyOf(resource))! > 1 ? invalidRequest('Each resource must appear at most once.') : validate(resource),
   )
-  const accepted = resources.filter((_, at) => refusals[at] === null)
+  const accepted = resources.filter((_, index) => refusals[index] === null)
   const responses = accepted.length === 0 ? [] : await send(accepted)
   const byKey = new Map(responses.map((response) => [keyOf(response), response]))
-  return resources.map((resource, at): ChangeResult => {
+  return resources.map((resource, index): ChangeResult => {
     const { resourceType, resourceName } = resource
-    const refusal = refusals[at]
+    const refusal = refusals[index]
     if (refusal !== null && refusal !== undefined) return { resourceType, resourceName, ...refusal }
     return (
       byKey.get(keyOf(resource)) ?? {

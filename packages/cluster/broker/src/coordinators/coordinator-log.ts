@@ -166,11 +166,11 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
     for (const listener of this.#listeners) listener.failed(baseOffset, error)
   }
 
-  #decode(chunk: Buffer, at: number, cursor: RecordCursor): ReadBatch<R> {
+  #decode(chunk: Buffer, position: number, cursor: RecordCursor): ReadBatch<R> {
     const records: { offset: number; record: R }[] = []
     let marker: ReadBatch<R>['marker'] = null
-    const control = isControlBatch(chunk, at)
-    cursor.open(chunk, at)
+    const control = isControlBatch(chunk, position)
+    cursor.open(chunk, position)
     while (cursor.next()) {
       const { key, value } = cursor
       if (control) {
@@ -182,24 +182,24 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
       }
     }
     if (cursor.error !== null) {
-      throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `${cursor.error} at ${batchBaseOffset(chunk, at)}`)
+      throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `${cursor.error} at ${batchBaseOffset(chunk, position)}`)
     }
     return {
-      baseOffset: batchBaseOffset(chunk, at),
-      endOffset: batchNextOffset(chunk, at),
-      producerId: batchProducerId(chunk, at),
-      producerEpoch: batchProducerEpoch(chunk, at),
+      baseOffset: batchBaseOffset(chunk, position),
+      endOffset: batchNextOffset(chunk, position),
+      producerId: batchProducerId(chunk, position),
+      producerEpoch: batchProducerEpoch(chunk, position),
       marker,
-      isTransactional: isTransactional(chunk, at),
-      timestamp: batchMaxTimestamp(chunk, at),
+      isTransactional: isTransactional(chunk, position),
+      timestamp: batchMaxTimestamp(chunk, position),
       records,
     }
   }
 
   /** Reads messages of magic 0 and 1 from before Kafka 0.11. Old clusters may still have them. */
-  #decodeLegacy(chunk: Buffer, at: number): ReadBatch<R> {
-    const read = readLegacyRecords(chunk, at)
-    const lastOffset = lastOffsetOf(chunk, at)
+  #decodeLegacy(chunk: Buffer, position: number): ReadBatch<R> {
+    const read = readLegacyRecords(chunk, position)
+    const lastOffset = lastOffsetOf(chunk, position)
     if (read.error !== null) throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `${read.error} at ${lastOffset}`)
     const records: { offset: number; record: R }[] = []
     for (const { offset, key, value } of read.records) {
@@ -213,7 +213,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
       producerEpoch: NO_PRODUCER_EPOCH,
       marker: null,
       isTransactional: false,
-      timestamp: maxTimestampOf(chunk, at),
+      timestamp: maxTimestampOf(chunk, position),
       records,
     }
   }

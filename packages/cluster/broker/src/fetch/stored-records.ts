@@ -87,8 +87,10 @@ export async function readStoredRecords(
 }
 
 /** The batch's last offset may be the damaged field, so it counts only if the record count confirms it. */
-function offsetAfterDamaged(bytes: Buffer, at: number, size: number): number | null {
-  if (nextBatch(bytes, at + size) > 0) return batchBaseOffset(bytes, at + size)
-  if (batchMagic(bytes, at) < 2 || size < BATCH_HEADER_SIZE) return null
-  return batchLastOffsetDelta(bytes, at) + 1 === batchRecordCount(bytes, at) ? lastOffsetOf(bytes, at) + 1 : null
+function offsetAfterDamaged(bytes: Buffer, position: number, size: number): number | null {
+  if (nextBatch(bytes, position + size) > 0) return batchBaseOffset(bytes, position + size)
+  if (batchMagic(bytes, position) < 2 || size < BATCH_HEADER_SIZE) return null
+  return batchLastOffsetDelta(bytes, position) + 1 === batchRecordCount(bytes, position)
+    ? lastOffsetOf(bytes, position) + 1
+    : null
 }

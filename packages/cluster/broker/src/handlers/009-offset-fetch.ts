@@ -46,10 +46,10 @@ async function offsetFetch(request: OffsetFetchRequest, call: Call): Promise<Off
   }
   const ids = response.groups.map(({ groupId }) => groupId)
   const allowed = call.authorize('DESCRIBE', 'GROUP', ids)
-  const groups = response.groups.map((group, at) => {
+  const groups = response.groups.map((group, index) => {
     const { groupId } = group
     if (allowed.has(groupId)) {
-      return { ...group, topics: filterAuthorized(group.topics, request.groups[at]!.topics === null, call) }
+      return { ...group, topics: filterAuthorized(group.topics, request.groups[index]!.topics === null, call) }
     }
     return createOffsetFetchResponseGroup({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED })
   })

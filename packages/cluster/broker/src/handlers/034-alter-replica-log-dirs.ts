@@ -80,7 +80,7 @@ const MAX_NAME_LENGTH = 255
 function moveReplica({ replicas }: Broker, topic: string, partition: number, path: string): number {
   if (`${topic}-${partition}`.length + FUTURE_SUFFIX_LENGTH > MAX_NAME_LENGTH) return ErrorCode.INVALID_TOPIC_EXCEPTION
   if (replicas.logs.caseCollisionOf(topic, partition) !== null) return ErrorCode.INVALID_TOPIC_EXCEPTION
-  const dir = replicas.logs.dirs.find((one) => one.path === path)
+  const dir = replicas.logs.dirs.find((candidate) => candidate.path === path)
   if (dir === undefined) return ErrorCode.LOG_DIR_NOT_FOUND
   if (!dir.online) return ErrorCode.KAFKA_STORAGE_ERROR
   const replica = replicas.findByName(topic, partition)

@@ -149,7 +149,7 @@ function buildResponse(
     .byTopic()
     .map(([topicId, partitions]) => createShareFetchResponseShareFetchableTopicResponse({ topicId, partitions }))
   // The records are already acquired, so they are sent even above the quota. The next fetch is throttled.
-  const chunks = records.flatMap((one) => one.records)
+  const chunks = records.flatMap((record) => record.records)
   const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
   response.throttleTimeMs = call.broker.clientQuotas.recordFetch(call, bytes)
   response.nodeEndpoints = leaders.nodes.map(createShareFetchResponseNodeEndpoint)

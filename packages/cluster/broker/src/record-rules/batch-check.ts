@@ -62,6 +62,9 @@ export function* checkBatch(
 export function refusalOf(errors: readonly RecordError[] | null): Refusal | null {
   if (errors === null) return TOO_SLOW
   if (errors.length === 0) return null
-  const recordErrors = errors.map((one) => ({ ...one, message: abridgedString(one.message!, MAX_MESSAGE_LENGTH) }))
+  const recordErrors = errors.map((error) => ({
+    ...error,
+    message: abridgedString(error.message!, MAX_MESSAGE_LENGTH),
+  }))
   return { errorCode: ErrorCode.INVALID_RECORD, errorMessage: recordErrors[0]!.message, recordErrors }
 }

@@ -245,7 +245,7 @@ export class RecordChecks {
     const partitions = this.#partitions()
     const ends = await Promise.all(partitions.map((index) => reader.lastStableOffset(index)))
     const isReplaced = (): boolean => this.#isClosed || this.#reader !== reader
-    while (!isReplaced() && partitions.some((index, at) => reader.position(index) < ends[at]!)) {
+    while (!isReplaced() && partitions.some((index, position) => reader.position(index) < ends[position]!)) {
       await new Promise<void>((resolve) => this.#progressWaiters.push(resolve))
     }
     if (isReplaced()) throw new Error('the reader of the schema topic was closed')

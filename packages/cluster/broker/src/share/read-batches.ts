@@ -39,11 +39,11 @@ export function batchesOf(chunks: readonly Buffer[], aborted: readonly AbortedTr
   return batches
 }
 
-function isHidden(chunk: Buffer, at: number, aborted: readonly AbortedTransaction[]): boolean {
-  if (batchMagic(chunk, at) < 2 || !isTransactional(chunk, at)) return false
-  if (isControlBatch(chunk, at)) return true
-  const offset = batchBaseOffset(chunk, at)
-  const producerId = batchProducerId(chunk, at)
+function isHidden(chunk: Buffer, position: number, aborted: readonly AbortedTransaction[]): boolean {
+  if (batchMagic(chunk, position) < 2 || !isTransactional(chunk, position)) return false
+  if (isControlBatch(chunk, position)) return true
+  const offset = batchBaseOffset(chunk, position)
+  const producerId = batchProducerId(chunk, position)
   return aborted.some((txn) => txn.producerId === producerId && txn.firstOffset <= offset && offset <= txn.lastOffset)
 }
 

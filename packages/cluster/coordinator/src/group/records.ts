@@ -148,7 +148,7 @@ function decode(key: Buffer | null, value: Buffer | null): GroupRecord | null {
     | null
   if (record === null) return null
   const kinds = ['consumer', 'share', 'streams'] as const
-  const kind = kinds.find((one) => record.type.toLowerCase().startsWith(one))
+  const kind = kinds.find((candidate) => record.type.toLowerCase().startsWith(candidate))
   return { kind, group: record.key.groupId, record } as GroupRecord
 }
 

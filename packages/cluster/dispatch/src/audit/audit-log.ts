@@ -189,7 +189,7 @@ export class AuditLog {
     }
     const previousOffsets = offsetsOf(repeated.last)
     // A long partition list is truncated, which could hide a rewind.
-    const mayRewind = offsetsOf(event).some((offset, at) => offset === undefined || offset < previousOffsets[at]!)
+    const mayRewind = offsetsOf(event).some((offset, index) => offset === undefined || offset < previousOffsets[index]!)
     if (mayRewind) this.#reportRepeats(repeated)
     repeated.last = event
     repeated.count++

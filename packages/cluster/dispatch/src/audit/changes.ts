@@ -109,17 +109,17 @@ const partitionIndexOf = (partition: Fields): unknown => partition['partitionInd
 /** For responses that have one result for each item, in the same order. */
 function pairByIndex(requested: string, results: string, resource: (item: Fields) => AuditResource): Splitter {
   return (request, response) =>
-    asList(request[requested]).map((details, at) => ({
+    asList(request[requested]).map((details, index) => ({
       resource: resource(details),
-      errorCode: errorCodeOf(asList(response[results])[at] ?? response),
+      errorCode: errorCodeOf(asList(response[results])[index] ?? response),
       details,
     }))
 }
 
 /** A filter may match many ACLs. Each one that it deletes is a change. */
 const deletedAcls: Splitter = (request, response) =>
-  asList(request['filters']).flatMap((filter, at) => {
-    const result = asList(response['filterResults'])[at] ?? response
+  asList(request['filters']).flatMap((filter, index) => {
+    const result = asList(response['filterResults'])[index] ?? response
     const acls = asList(result['matchingAcls'])
     const resource = resourceOf('ACL', filter['resourceNameFilter'] ?? '')
     if (acls.length === 0) {

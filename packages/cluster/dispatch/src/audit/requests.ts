@@ -93,7 +93,9 @@ function missingByResource(denials: readonly Denial[]): Map<string, MissingPermi
     for (const name of names) {
       if (missing.size >= MAX_DENIED_RESOURCES) return missing
       const permissions = missing.get(`${kind} ${name}`) ?? []
-      if (!permissions.some((one) => one.operation === operation)) permissions.push({ operation, kind, name })
+      if (!permissions.some((permission) => permission.operation === operation)) {
+        permissions.push({ operation, kind, name })
+      }
       missing.set(`${kind} ${name}`, permissions)
     }
   }

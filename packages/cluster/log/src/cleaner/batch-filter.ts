@@ -55,43 +55,45 @@ export class BatchFilter {
   }
 
   /** If `retainHeader` is set, at least the header of the batch is retained. */
-  filter(buffer: Buffer, at: number, retainHeader: boolean): FilterResult {
-    const mustKeepHeader = retainHeader || this.#isLastOfProducer(buffer, at)
-    if (isControlBatch(buffer, at)) return this.#filterMarker(buffer, at, mustKeepHeader)
-    if (this.#options.transactions.isAborted(buffer, at)) return headerOnly(buffer, at, mustKeepHeader)
-    const horizonMs = batchDeleteHorizonMs(buffer, at)
-    this.#selectRetainedRecords(buffer, at, horizonMs === NO_TIMESTAMP || this.#options.nowMs < horizonMs)
+  filter(buffer: Buffer, position: number, retainHeader: boolean): FilterResult {
+    const mustKeepHeader = retainHeader || this.#isLastOfProducer(buffer, position)
+    if (isControlBatch(buffer, position)) return this.#filterMarker(buffer, position, mustKeepHeader)
+    if (this.#options.transactions.isAborted(buffer, position)) return headerOnly(buffer, position, mustKeepHeader)
+    const horizonMs = batchDeleteHorizonMs(buffer, position)
+    this.#selectRetainedRecords(buffer, position, horizonMs === NO_TIMESTAMP || this.#options.nowMs < horizonMs)
     const retained = this.#retained
-    if (retained.count === 0) return headerOnly(buffer, at, mustKeepHeader)
-    if (retained.hasTombstone && horizonMs === NO_TIMESTAMP) return this.#withHorizon(buffer, at)
-    return retained.count === cursor.recordCount ? 'keep' : withRecords(buffer, at, cursor.bytes, retained)
+    if (retained.count === 0) return headerOnly(buffer, position, mustKeepHeader)
+    if (retained.hasTombstone && horizonMs === NO_TIMESTAMP) return this.#withHorizon(buffer, position)
+    return retained.count === cursor.recordCount ? 'keep' : withRecords(buffer, position, cursor.bytes, retained)
   }
 
   /** A marker stays as long as its transaction has records, and then until its delete horizon. */
-  #filterMarker(buffer: Buffer, at: number, mustKeepHeader: boolean): FilterResult {
-    const { isNeeded, aborted } = this.#options.transactions.end(buffer, at)
+  #filterMarker(buffer: Buffer, position: number, mustKeepHeader: boolean): FilterResult {
+    const { isNeeded, aborted } = this.#options.transactions.end(buffer, position)
     if (aborted !== null) this.#aborted.push(aborted)
     if (isNeeded) return 'keep'
-    const horizonMs = batchDeleteHorizonMs(buffer, at)
+    const horizonMs = batchDeleteHorizonMs(buffer, position)
     if (horizonMs !== NO_TIMESTAMP) {
-      return this.#options.nowMs < horizonMs ? 'keep' : headerOnly(buffer, at, mustKeepHeader)
+      return this.#options.nowMs < horizonMs ? 'keep' : headerOnly(buffer, position, mustKeepHeader)
     }
-    this.#selectRetainedRecords(buffer, at, true)
-    return this.#retained.count === 0 ? headerOnly(buffer, at, mustKeepHeader) : this.#withHorizon(buffer, at)
+    this.#selectRetainedRecords(buffer, position, true)
+    return this.#retained.count === 0
+      ? headerOnly(buffer, position, mustKeepHeader)
+      : this.#withHorizon(buffer, position)
   }
 
-  #withHorizon(buffer: Buffer, at: number): Buffer {
-    return withHorizon(buffer, at, this.#retained, this.#options.nowMs + this.#options.deleteRetentionMs)
+  #withHorizon(buffer: Buffer, position: number): Buffer {
+    return withHorizon(buffer, position, this.#retained, this.#options.nowMs + this.#options.deleteRetentionMs)
   }
 
-  #selectRetainedRecords(buffer: Buffer, at: number, keepsTombstones: boolean): void {
+  #selectRetainedRecords(buffer: Buffer, position: number, keepsTombstones: boolean): void {
     const { offsets } = this.#options
     const { latestOffset } = offsets
     const retained = this.#retained
-    const isControl = isControlBatch(buffer, at)
+    const isControl = isControlBatch(buffer, position)
     let maxTimestamp = NO_TIMESTAMP
     retained.clear()
-    cursor.open(buffer, at)
+    cursor.open(buffer, position)
     while (cursor.next()) {
       const { offset, keyLength } = cursor
       if (offset <= latestOffset && !isControl) {
@@ -108,22 +110,22 @@ export class BatchFilter {
     this.#options.budget.spend(REWRITE_COST * cursor.work)
     if (cursor.error !== null) {
       throw new UncleanableError(
-        `the batch that ends at offset ${batchLastOffset(buffer, at)} cannot be read: ${cursor.error}`,
+        `the batch that ends at offset ${batchLastOffset(buffer, position)} cannot be read: ${cursor.error}`,
       )
     }
-    if (!isLogAppendTime(buffer, at) && Number.isSafeInteger(maxTimestamp)) retained.maxTimestamp = maxTimestamp
+    if (!isLogAppendTime(buffer, position) && Number.isSafeInteger(maxTimestamp)) retained.maxTimestamp = maxTimestamp
   }
 
-  #isLastOfProducer(buffer: Buffer, at: number): boolean {
-    if (!hasProducerId(buffer, at)) return false
-    const last = this.#options.producers.get(batchProducerId(buffer, at))
+  #isLastOfProducer(buffer: Buffer, position: number): boolean {
+    if (!hasProducerId(buffer, position)) return false
+    const last = this.#options.producers.get(batchProducerId(buffer, position))
     if (last === undefined) return false
-    if (last.lastOffset >= 0) return last.lastOffset === batchLastOffset(buffer, at)
-    return isControlBatch(buffer, at) && last.epoch === batchProducerEpoch(buffer, at)
+    if (last.lastOffset >= 0) return last.lastOffset === batchLastOffset(buffer, position)
+    return isControlBatch(buffer, position) && last.epoch === batchProducerEpoch(buffer, position)
   }
 }
 
-function headerOnly(buffer: Buffer, at: number, mustKeepHeader: boolean): FilterResult {
+function headerOnly(buffer: Buffer, position: number, mustKeepHeader: boolean): FilterResult {
   if (!mustKeepHeader) return 'drop'
-  return batchRecordCount(buffer, at) === 0 ? 'keep' : withoutRecords(buffer, at)
+  return batchRecordCount(buffer, position) === 0 ? 'keep' : withoutRecords(buffer, position)
 }

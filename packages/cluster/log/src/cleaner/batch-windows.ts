@@ -105,8 +105,8 @@ export class BatchWindows {
     return segmentFileName(this.#segment.baseOffset, LOG_SUFFIX)
   }
 
-  #positionOf(at: number): number {
-    return this.#position - this.#filled + at
+  #positionOf(bufferPosition: number): number {
+    return this.#position - this.#filled + bufferPosition
   }
 
   #corruptionError(position: number, problem: string): UncleanableError {

@@ -39,18 +39,18 @@ export class CleanedSegment {
     return new CleanedSegment(log, segment, file)
   }
 
-  /** Adds the batch at `at`. The buffer must not change before the next `write`. */
-  add(buffer: Buffer, at: number): void {
-    const size = batchSizeInBytes(buffer, at)
+  /** Adds the batch at `position`. The buffer must not change before the next `write`. */
+  add(buffer: Buffer, position: number): void {
+    const size = batchSizeInBytes(buffer, position)
     const { source, start, end } = this.#range
     // Adjacent batches are coalesced into one buffer.
-    const isNeighbor = source === buffer && end === at
+    const isNeighbor = source === buffer && end === position
     if (!isNeighbor) this.#endRange()
-    this.#range = { source: buffer, start: isNeighbor ? start : at, end: at + size }
+    this.#range = { source: buffer, start: isNeighbor ? start : position, end: position + size }
     const { indexIntervalBytes } = this.#log.config
     // A search for a timestamp must not end at a batch without records.
-    const maxTimestamp = batchRecordCount(buffer, at) === 0 ? NO_TIMESTAMP : maxTimestampOf(buffer, at)
-    this.segment.addBatch(size, lastOffsetOf(buffer, at), maxTimestamp, indexIntervalBytes)
+    const maxTimestamp = batchRecordCount(buffer, position) === 0 ? NO_TIMESTAMP : maxTimestampOf(buffer, position)
+    this.segment.addBatch(size, lastOffsetOf(buffer, position), maxTimestamp, indexIntervalBytes)
   }
 
   #endRange(): void {

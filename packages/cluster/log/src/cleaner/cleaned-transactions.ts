@@ -28,10 +28,10 @@ export class CleanedTransactions {
   }
 
   /** True if this data batch belongs to an aborted transaction. */
-  isAborted(buffer: Buffer, at: number): boolean {
-    this.#advanceTo(batchLastOffset(buffer, at))
-    if (!isTransactional(buffer, at)) return false
-    const producerId = batchProducerId(buffer, at)
+  isAborted(buffer: Buffer, position: number): boolean {
+    this.#advanceTo(batchLastOffset(buffer, position))
+    if (!isTransactional(buffer, position)) return false
+    const producerId = batchProducerId(buffer, position)
     const open = this.#ongoingAborted.get(producerId)
     if (open === undefined) this.#ongoingCommitted.add(producerId)
     else open.hasBatches = true
@@ -42,11 +42,11 @@ export class CleanedTransactions {
    * Call this for each control batch. `isNeeded` is false if there was no batch of its transaction. `aborted` is the
    * entry for the transaction index, or null.
    */
-  end(buffer: Buffer, at: number): { readonly isNeeded: boolean; readonly aborted: AbortedTransaction | null } {
-    this.#advanceTo(batchLastOffset(buffer, at))
-    if (!cursor.open(buffer, at) || !cursor.next()) return { isNeeded: false, aborted: null }
+  end(buffer: Buffer, position: number): { readonly isNeeded: boolean; readonly aborted: AbortedTransaction | null } {
+    this.#advanceTo(batchLastOffset(buffer, position))
+    if (!cursor.open(buffer, position) || !cursor.next()) return { isNeeded: false, aborted: null }
     const type = readControlRecordType(cursor.key)
-    const producerId = batchProducerId(buffer, at)
+    const producerId = batchProducerId(buffer, position)
     if (type === ControlRecordType.COMMIT) return { isNeeded: this.#ongoingCommitted.delete(producerId), aborted: null }
     if (type !== ControlRecordType.ABORT) return { isNeeded: true, aborted: null }
     const open = this.#ongoingAborted.get(producerId)

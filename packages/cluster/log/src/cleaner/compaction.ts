@@ -190,17 +190,17 @@ export class Compaction {
 /** Returns false if the map is full. */
 function addKeys(
   buffer: Buffer,
-  at: number,
+  position: number,
   firstDirtyOffset: number,
   offsets: OffsetMap,
   transactions: CleanedTransactions,
   budget: LoopBudget,
 ): boolean {
-  const lastOffset = batchLastOffset(buffer, at)
-  if (isControlBatch(buffer, at)) {
-    transactions.end(buffer, at)
-  } else if (!transactions.isAborted(buffer, at) && lastOffset >= firstDirtyOffset) {
-    cursor.open(buffer, at)
+  const lastOffset = batchLastOffset(buffer, position)
+  if (isControlBatch(buffer, position)) {
+    transactions.end(buffer, position)
+  } else if (!transactions.isAborted(buffer, position) && lastOffset >= firstDirtyOffset) {
+    cursor.open(buffer, position)
     while (cursor.next()) {
       const { bytes, keyStart, keyLength, offset } = cursor
       if (offset < firstDirtyOffset || keyLength < 0) continue

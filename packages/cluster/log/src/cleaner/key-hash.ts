@@ -48,17 +48,17 @@ export class KeyHash {
 }
 
 /** Four bytes as an integer. Bytes after `end` count as 0. */
-function word(bytes: Uint8Array, at: number, end: number, isWhole: boolean): number {
-  if (isWhole || at + 4 <= end) {
+function word(bytes: Uint8Array, position: number, end: number, isWhole: boolean): number {
+  if (isWhole || position + 4 <= end) {
     return (
-      (bytes[at] as number) |
-      ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 24)
+      (bytes[position] as number) |
+      ((bytes[position + 1] as number) << 8) |
+      ((bytes[position + 2] as number) << 16) |
+      ((bytes[position + 3] as number) << 24)
     )
   }
   let value = 0
-  for (let i = at; i < end; i++) value |= (bytes[i] as number) << ((i - at) * 8)
+  for (let i = position; i < end; i++) value |= (bytes[i] as number) << ((i - position) * 8)
   return value
 }
 

@@ -30,20 +30,20 @@ const cursor = new RecordCursor()
 const NO_RECORDS = Buffer.alloc(0)
 
 /** Builds an empty batch, which preserves the producer's last sequence number and the last offset. */
-export function withoutRecords(buffer: Buffer, at: number): Buffer {
+export function withoutRecords(buffer: Buffer, position: number): Buffer {
   return assemble(NO_RECORDS, {
-    ...headerOf(buffer, at),
-    attributes: batchAttributes(buffer, at) & ~CODEC_MASK & ~DELETE_HORIZON_FLAG,
+    ...headerOf(buffer, position),
+    attributes: batchAttributes(buffer, position) & ~CODEC_MASK & ~DELETE_HORIZON_FLAG,
     baseTimestamp: NO_TIMESTAMP,
     recordCount: 0,
   })
 }
 
 /** Rebuilds the batch from the retained ranges `records` of the decompressed `bytes`. */
-export function withRecords(buffer: Buffer, at: number, bytes: Buffer, records: RecordRanges): Buffer {
-  return assemble(compressLikeBatch(buffer, at, records.concat(bytes)), {
-    ...headerOf(buffer, at),
-    maxTimestamp: records.maxTimestamp ?? batchMaxTimestampExact(buffer, at),
+export function withRecords(buffer: Buffer, position: number, bytes: Buffer, records: RecordRanges): Buffer {
+  return assemble(compressLikeBatch(buffer, position, records.concat(bytes)), {
+    ...headerOf(buffer, position),
+    maxTimestamp: records.maxTimestamp ?? batchMaxTimestampExact(buffer, position),
     recordCount: records.count,
   })
 }
@@ -52,11 +52,11 @@ export function withRecords(buffer: Buffer, at: number, bytes: Buffer, records: 
  * Like `withRecords`, but also writes `horizonMs`: the time when later compactions may remove the tombstones and
  * markers. The batch stores it in place of the base timestamp. So the timestamps of the records must be written again.
  */
-export function withHorizon(buffer: Buffer, at: number, records: RecordRanges, horizonMs: number): Buffer {
+export function withHorizon(buffer: Buffer, position: number, records: RecordRanges, horizonMs: number): Buffer {
   // The timestamp of a record can become longer, and with it the length field.
   const bytes = Buffer.allocUnsafe(records.size + records.count * MAX_VARLONG_BYTES)
   let end = 0
-  cursor.open(buffer, at)
+  cursor.open(buffer, position)
   while (cursor.next()) {
     if (!records.has(cursor.recordStart)) continue
     const exact = cursor.ownTimestampExact - BigInt(horizonMs)
@@ -67,31 +67,31 @@ export function withHorizon(buffer: Buffer, at: number, records: RecordRanges, h
     end = writeVarlong(bytes, end, delta)
     end += cursor.bytes.copy(bytes, end, afterTimestamp, recordEnd)
   }
-  return assemble(compressLikeBatch(buffer, at, bytes.subarray(0, end)), {
-    ...headerOf(buffer, at),
-    attributes: batchAttributes(buffer, at) | DELETE_HORIZON_FLAG,
+  return assemble(compressLikeBatch(buffer, position, bytes.subarray(0, end)), {
+    ...headerOf(buffer, position),
+    attributes: batchAttributes(buffer, position) | DELETE_HORIZON_FLAG,
     baseTimestamp: horizonMs,
-    maxTimestamp: records.maxTimestamp ?? batchMaxTimestampExact(buffer, at),
+    maxTimestamp: records.maxTimestamp ?? batchMaxTimestampExact(buffer, position),
     recordCount: records.count,
   })
 }
 
-function compressLikeBatch(buffer: Buffer, at: number, records: Buffer): Buffer {
-  const codec = batchCodec(buffer, at)
+function compressLikeBatch(buffer: Buffer, position: number, records: Buffer): Buffer {
+  const codec = batchCodec(buffer, position)
   return codec === CompressionCodec.NONE ? records : compress(codec, records)
 }
 
-function headerOf(buffer: Buffer, at: number): BatchHeader {
+function headerOf(buffer: Buffer, position: number): BatchHeader {
   return {
-    baseOffset: batchBaseOffset(buffer, at),
-    leaderEpoch: batchLeaderEpoch(buffer, at),
-    attributes: batchAttributes(buffer, at),
-    lastOffsetDelta: batchLastOffsetDelta(buffer, at),
-    baseTimestamp: batchBaseTimestampExact(buffer, at),
-    maxTimestamp: batchMaxTimestampExact(buffer, at),
-    producerId: batchProducerIdExact(buffer, at),
-    producerEpoch: batchProducerEpoch(buffer, at),
-    baseSequence: batchBaseSequence(buffer, at),
+    baseOffset: batchBaseOffset(buffer, position),
+    leaderEpoch: batchLeaderEpoch(buffer, position),
+    attributes: batchAttributes(buffer, position),
+    lastOffsetDelta: batchLastOffsetDelta(buffer, position),
+    baseTimestamp: batchBaseTimestampExact(buffer, position),
+    maxTimestamp: batchMaxTimestampExact(buffer, position),
+    producerId: batchProducerIdExact(buffer, position),
+    producerEpoch: batchProducerEpoch(buffer, position),
+    baseSequence: batchBaseSequence(buffer, position),
     recordCount: 0,
   }
 }

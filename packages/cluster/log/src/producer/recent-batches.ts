@@ -59,8 +59,8 @@ export class RecentBatches {
     this.#fields.length = 0
   }
 
-  #batchAt(at: number): ProducerBatch {
-    const [lastSequence, lastOffset, offsetDelta, timestamp] = this.#fields.slice(at, at + FIELDS_PER_BATCH)
+  #batchAt(index: number): ProducerBatch {
+    const [lastSequence, lastOffset, offsetDelta, timestamp] = this.#fields.slice(index, index + FIELDS_PER_BATCH)
     return { lastSequence: lastSequence!, lastOffset: lastOffset!, offsetDelta: offsetDelta!, timestamp: timestamp! }
   }
 }

@@ -21,37 +21,37 @@ import type { BatchSummary, ProducerState } from './producer-state.ts'
 
 const cursor = new RecordCursor()
 
-export function summarize(buffer: Buffer, at: number): BatchSummary {
+export function summarize(buffer: Buffer, position: number): BatchSummary {
   return {
-    producerId: batchProducerId(buffer, at),
-    producerEpoch: batchProducerEpoch(buffer, at),
-    firstSequence: batchBaseSequence(buffer, at),
-    lastSequence: batchLastSequence(buffer, at),
-    firstOffset: batchBaseOffset(buffer, at),
-    lastOffset: batchLastOffset(buffer, at),
-    timestamp: batchMaxTimestamp(buffer, at),
-    isTransactional: isTransactional(buffer, at),
+    producerId: batchProducerId(buffer, position),
+    producerEpoch: batchProducerEpoch(buffer, position),
+    firstSequence: batchBaseSequence(buffer, position),
+    lastSequence: batchLastSequence(buffer, position),
+    firstOffset: batchBaseOffset(buffer, position),
+    lastOffset: batchLastOffset(buffer, position),
+    timestamp: batchMaxTimestamp(buffer, position),
+    isTransactional: isTransactional(buffer, position),
   }
 }
 
 /** Applies a batch that is in the log. Returns a new entry for the transaction index, or null. */
-export function applyBatch(producers: ProducerState, buffer: Buffer, at: number): AbortedTransaction | null {
-  if (batchMagic(buffer, at) < 2 || !hasProducerId(buffer, at)) return null
-  if (!isControlBatch(buffer, at)) {
-    producers.update(summarize(buffer, at))
+export function applyBatch(producers: ProducerState, buffer: Buffer, position: number): AbortedTransaction | null {
+  if (batchMagic(buffer, position) < 2 || !hasProducerId(buffer, position)) return null
+  if (!isControlBatch(buffer, position)) {
+    producers.update(summarize(buffer, position))
     return null
   }
   // Compaction can remove the record of a control batch. Its transaction was complete long before that.
-  if (!cursor.open(buffer, at) || !cursor.next()) return null
+  if (!cursor.open(buffer, position) || !cursor.next()) return null
   const type = readControlRecordType(cursor.key)
   if (type !== ControlRecordType.ABORT && type !== ControlRecordType.COMMIT) return null
   const aborted = type === ControlRecordType.ABORT
   const completed = producers.endTransaction(
-    batchProducerId(buffer, at),
-    batchProducerEpoch(buffer, at),
+    batchProducerId(buffer, position),
+    batchProducerEpoch(buffer, position),
     readCoordinatorEpoch(cursor.value) ?? -1,
-    batchLastOffset(buffer, at),
-    batchMaxTimestamp(buffer, at),
+    batchLastOffset(buffer, position),
+    batchMaxTimestamp(buffer, position),
     aborted,
   )
   if (completed === null || !aborted) return null

@@ -46,10 +46,10 @@ export class DamagedBatchError extends Error {
   override name = 'DamagedBatchError'
 }
 
-/** True if the declared length of the batch at `at` is plausible, given the bytes that remain in the segment. */
-function isSizePlausible(buffer: Buffer, at: number, remainingBytes: number): boolean {
-  const magic = batchMagic(buffer, at)
-  const size = batchSizeInBytes(buffer, at)
+/** True if the declared length of the batch at `position` is plausible, given the bytes that remain in the segment. */
+function isSizePlausible(buffer: Buffer, position: number, remainingBytes: number): boolean {
+  const magic = batchMagic(buffer, position)
+  const size = batchSizeInBytes(buffer, position)
   return magic >= 0 && magic <= 2 && size >= minBatchSize(magic) && size <= remainingBytes
 }
 
@@ -223,20 +223,20 @@ export class LogReader {
     file: ReadableFile,
     buffer: Buffer,
     lease: ReadLease,
-    at: number,
+    bufferPosition: number,
     position: number,
     offset: number,
     maxBytes: number,
     limitOffset: number,
     minOneBatch: boolean,
   ): Promise<Omit<FoundBatches, 'reachedMaxBytes'>> {
-    const firstSize = batchSizeInBytes(buffer, at)
-    const baseOffset = batchBaseOffset(buffer, at)
-    if (lastOffsetOf(buffer, at) >= limitOffset || (firstSize > maxBytes && !minOneBatch)) {
+    const firstSize = batchSizeInBytes(buffer, bufferPosition)
+    const baseOffset = batchBaseOffset(buffer, bufferPosition)
+    if (lastOffsetOf(buffer, bufferPosition) >= limitOffset || (firstSize > maxBytes && !minOneBatch)) {
       lease.drop()
       return { bytes: EMPTY, baseOffset: offset, nextOffset: offset, lease }
     }
-    if (firstSize > buffer.length - at) {
+    if (firstSize > buffer.length - bufferPosition) {
       lease.drop()
       return await this.#wholeBatchPermits.runExclusive(async () => {
         const memory = this.#buffers.take(firstSize)
@@ -253,8 +253,8 @@ export class LogReader {
         }
       })
     }
-    const limit = Math.min(buffer.length, at + Math.max(maxBytes, firstSize))
-    let end = at
+    const limit = Math.min(buffer.length, bufferPosition + Math.max(maxBytes, firstSize))
+    let end = bufferPosition
     let nextOffset = offset
     while (isHeaderComplete(buffer, end, limit) && isSizePlausible(buffer, end, limit - end)) {
       const next = end + batchSizeInBytes(buffer, end)
@@ -263,7 +263,7 @@ export class LogReader {
       nextOffset = lastOffset + 1
       end = next
     }
-    return { bytes: buffer.subarray(at, end), baseOffset, nextOffset, lease }
+    return { bytes: buffer.subarray(bufferPosition, end), baseOffset, nextOffset, lease }
   }
 
   /** The largest timestamp of the segment. It is read once and kept. */
@@ -309,9 +309,9 @@ export class LogReader {
     const file = await this.fileOf(segment)
     let found = { position: segment.writtenSize, offset }
     const scan = scanOptionsFrom(segment, await this.#scanStartPosition(segment, file, offset))
-    await scanBatches(file, scan, (buffer, at, position) => {
-      if (lastOffsetOf(buffer, at) < offset || position >= found.position) return
-      found = { position, offset: Math.min(offset, batchBaseOffset(buffer, at)) }
+    await scanBatches(file, scan, (buffer, bufferPosition, position) => {
+      if (lastOffsetOf(buffer, bufferPosition) < offset || position >= found.position) return
+      found = { position, offset: Math.min(offset, batchBaseOffset(buffer, bufferPosition)) }
     })
     return found
   }
@@ -319,8 +319,8 @@ export class LogReader {
   /** Updates the producer state with the written batches from `fromOffset` on. */
   async replay(segment: Segment, fromOffset: number, producers: ProducerState): Promise<void> {
     const file = await this.fileOf(segment)
-    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, at) => {
-      if (batchBaseOffset(buffer, at) >= fromOffset) applyBatch(producers, buffer, at)
+    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, position) => {
+      if (batchBaseOffset(buffer, position) >= fromOffset) applyBatch(producers, buffer, position)
     })
   }
 

@@ -154,24 +154,27 @@ interface FoundRecord {
 function firstRecord(
   log: BatchSource,
   chunk: Buffer,
-  at: number,
+  position: number,
   matches: (record: FoundRecord) => boolean,
 ): TimestampOffset | null {
   let found: FoundRecord | undefined
-  if (batchMagic(chunk, at) < 2) {
-    found = readLegacyRecords(chunk, at).records?.find(matches)
-    if (messageCodec(chunk, at) !== CompressionCodec.NONE) log.budget.spend(READ_LIMITS.bytes)
+  if (batchMagic(chunk, position) < 2) {
+    found = readLegacyRecords(chunk, position).records?.find(matches)
+    if (messageCodec(chunk, position) !== CompressionCodec.NONE) log.budget.spend(READ_LIMITS.bytes)
   } else {
-    cursor.open(chunk, at)
+    cursor.open(chunk, position)
     while (found === undefined && cursor.next()) {
       if (matches(cursor)) found = cursor
     }
     log.budget.spend(cursor.work)
     // The record is in a batch that exceeds the limits. A consumer that starts at its first offset misses nothing.
     if (cursor.tooLarge || cursor.hasTooManyHeaders) {
-      found = { timestamp: maxTimestampOf(chunk, at), offset: Math.max(batchBaseOffset(chunk, at), log.logStartOffset) }
+      found = {
+        timestamp: maxTimestampOf(chunk, position),
+        offset: Math.max(batchBaseOffset(chunk, position), log.logStartOffset),
+      }
     }
   }
   if (found === undefined) return null
-  return { timestamp: found.timestamp, offset: found.offset, leaderEpoch: leaderEpochOf(chunk, at) }
+  return { timestamp: found.timestamp, offset: found.offset, leaderEpoch: leaderEpochOf(chunk, position) }
 }

@@ -39,18 +39,18 @@ export class EpochRecovery {
    * Checks a batch. It must have the epoch from the checkpoint, or begin a new one. Batches below the log start are
    * ignored.
    */
-  observe(buffer: Buffer, at: number): void {
-    if (batchMagic(buffer, at) < 2) return
-    const [epoch, offset] = [batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at)]
+  observe(buffer: Buffer, position: number): void {
+    if (batchMagic(buffer, position) < 2) return
+    const [epoch, offset] = [batchLeaderEpoch(buffer, position), batchBaseOffset(buffer, position)]
     this.epochs.assign(epoch, offset)
     if (offset >= this.logStartOffset && this.epochs.epochForOffset(offset) !== epoch) this.#hasMismatch = true
   }
 
   /** False if the checkpoint could be read, and has another epoch for this batch. */
-  agreesWith(buffer: Buffer, at: number): boolean {
-    const offset = batchBaseOffset(buffer, at)
-    if (!this.isCheckpointReadable || batchMagic(buffer, at) < 2 || offset < this.logStartOffset) return true
-    return this.epochs.epochForOffset(offset) === batchLeaderEpoch(buffer, at)
+  agreesWith(buffer: Buffer, position: number): boolean {
+    const offset = batchBaseOffset(buffer, position)
+    if (!this.isCheckpointReadable || batchMagic(buffer, position) < 2 || offset < this.logStartOffset) return true
+    return this.epochs.epochForOffset(offset) === batchLeaderEpoch(buffer, position)
   }
 
   /** Rebuilds the epochs from all batches if a batch contradicted the checkpoint. Returns true if it did. */
@@ -63,9 +63,9 @@ export class EpochRecovery {
     for (const segment of segments) {
       const file = await disk.open(segment.path(dir, LOG_SUFFIX), 'read')
       try {
-        await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, at) => {
-          if (batchMagic(buffer, at) === 2) {
-            this.epochs.assign(batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at))
+        await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, position) => {
+          if (batchMagic(buffer, position) === 2) {
+            this.epochs.assign(batchLeaderEpoch(buffer, position), batchBaseOffset(buffer, position))
           }
         })
       } finally {

@@ -57,8 +57,8 @@ async function removeCovered(files: PartitionFiles, swap: string, base: number):
   let end = base
   try {
     const whole = { ...scanOptionsFrom(new Segment(base, 0), 0), size: file.openedSize }
-    await scanBatches(file, whole, (buffer, at) => {
-      end = lastOffsetOf(buffer, at) + 1
+    await scanBatches(file, whole, (buffer, position) => {
+      end = lastOffsetOf(buffer, position) + 1
     })
   } finally {
     await file.close()

@@ -19,12 +19,12 @@ export class LastBatch {
     this.#checkpoint = new LeaderEpochs(checkpoint.entries)
   }
 
-  observe(buffer: Buffer, at: number): void {
-    const isMagicV2 = batchMagic(buffer, at) === 2
+  observe(buffer: Buffer, position: number): void {
+    const isMagicV2 = batchMagic(buffer, position) === 2
     this.#previousEnd = this.#endOffset
-    this.#baseOffset = isMagicV2 ? batchBaseOffset(buffer, at) : -1
-    this.#endOffset = lastOffsetOf(buffer, at) + 1
-    this.#epoch = isMagicV2 ? batchLeaderEpoch(buffer, at) : -1
+    this.#baseOffset = isMagicV2 ? batchBaseOffset(buffer, position) : -1
+    this.#endOffset = lastOffsetOf(buffer, position) + 1
+    this.#epoch = isMagicV2 ? batchLeaderEpoch(buffer, position) : -1
   }
 
   /** True if the log would end exactly at `knownEndOffset`, were it not for a gap before its last batch. */

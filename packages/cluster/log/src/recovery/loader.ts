@@ -172,10 +172,10 @@ async function readSegments(
   if (!scanned.has(active) && !(await resumeSegment(files, active, epochs, recoveryPoint))) scanned.add(active)
   await producers.load(segments.find((segment) => scanned.has(segment))?.baseOffset ?? active.nextOffset, options)
 
-  const observe = (buffer: Buffer, at: number): ReturnType<typeof producers.observe> => {
-    epochs.observe(buffer, at)
-    last.observe(buffer, at)
-    return producers.observe(buffer, at)
+  const observe = (buffer: Buffer, position: number): ReturnType<typeof producers.observe> => {
+    epochs.observe(buffer, position)
+    last.observe(buffer, position)
+    return producers.observe(buffer, position)
   }
   let previousEpoch = -1
   for (const segment of segments) {
@@ -244,7 +244,7 @@ function* segmentsToRecover(
 async function replaySegment(
   files: PartitionFiles,
   segment: Segment,
-  observe: (buffer: Buffer, at: number) => unknown,
+  observe: (buffer: Buffer, position: number) => unknown,
 ): Promise<void> {
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')
   try {

@@ -34,9 +34,9 @@ export class ProducerRecovery {
   }
 
   /** Applies a batch. Returns the transaction that it aborts, or null. Batches of magic 0 and 1 have no producers. */
-  observe(buffer: Buffer, at: number): ReturnType<typeof applyBatch> {
-    if (batchMagic(buffer, at) < 2 || batchBaseOffset(buffer, at) < this.replayFrom) return null
-    return applyBatch(this.producers, buffer, at)
+  observe(buffer: Buffer, position: number): ReturnType<typeof applyBatch> {
+    if (batchMagic(buffer, position) < 2 || batchBaseOffset(buffer, position) < this.replayFrom) return null
+    return applyBatch(this.producers, buffer, position)
   }
 
   /** Removes snapshots after the end of the log. Resolves to the offset of the newest remaining one, or -1. */

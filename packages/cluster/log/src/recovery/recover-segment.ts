@@ -27,7 +27,7 @@ export interface SegmentScan {
   /** The epoch of the last batch before this segment. -1 if there is none. */
   readonly previousEpoch: number
   /** Called for each valid batch. Returns the transaction that it aborts, or null. */
-  readonly observe: (buffer: Buffer, at: number) => AbortedTransaction | null
+  readonly observe: (buffer: Buffer, position: number) => AbortedTransaction | null
 }
 
 /** Resolves to the epoch of the last batch. Throws CorruptLogError, and DiskError. */
@@ -39,11 +39,11 @@ export async function recoverSegment(scan: SegmentScan): Promise<number> {
     const rebuilt = new Segment(segment.baseOffset, segment.createdMs)
     const whole = { ...scanOptionsFrom(segment, 0), verifyCrc: true, previousEpoch }
     let flushedSize = 0
-    const end = await scanBatches(file, whole, (buffer, at) => {
-      const aborted = scan.observe(buffer, at)
+    const end = await scanBatches(file, whole, (buffer, position) => {
+      const aborted = scan.observe(buffer, position)
       if (aborted !== null) rebuilt.aborted.push(aborted)
-      const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
-      rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, at), config.indexIntervalBytes)
+      const [size, lastOffset] = [batchSizeInBytes(buffer, position), lastOffsetOf(buffer, position)]
+      rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, position), config.indexIntervalBytes)
       if (isClean || !isActive || lastOffset < recoveryPoint) flushedSize = rebuilt.size
     })
     if (end.fault !== null) {

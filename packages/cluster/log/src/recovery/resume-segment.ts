@@ -36,8 +36,8 @@ export async function resumeSegment(
   const timesFrom = timeIndex.entries === 0 ? 0 : Math.min(from, offsetIndex.lookup(timeIndex.lastOffset))
   const tail = { ...scanOptionsFrom(active, from), verifyCrc: true }
   let epochsMatch = true
-  const checkEpoch = (buffer: Buffer, at: number): void => {
-    epochsMatch &&= epochs.agreesWith(buffer, at)
+  const checkEpoch = (buffer: Buffer, position: number): void => {
+    epochsMatch &&= epochs.agreesWith(buffer, position)
   }
   // Nearly always both indexes end with the same batch, so one read is enough.
   const isSingleScan = timesFrom === from

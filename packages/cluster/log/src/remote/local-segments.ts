@@ -42,8 +42,8 @@ export interface SegmentFiles {
 }
 
 export function localSegments(log: LogCore): LocalSegment[] {
-  return log.segments.all.map((segment, at) => {
-    const nextOffset = log.segments.all[at + 1]?.baseOffset ?? log.offsets.endOffset
+  return log.segments.all.map((segment, index) => {
+    const nextOffset = log.segments.all[index + 1]?.baseOffset ?? log.offsets.endOffset
     return {
       baseOffset: segment.baseOffset,
       nextOffset,
@@ -76,9 +76,9 @@ async function withFiles(
     const { fault, end } = await scanBatches(
       file,
       { ...scanOptionsFrom(segment, 0), verifyCrc: true },
-      (buffer, at) => {
-        const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
-        rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, at), log.config.indexIntervalBytes)
+      (buffer, position) => {
+        const [size, lastOffset] = [batchSizeInBytes(buffer, position), lastOffsetOf(buffer, position)]
+        rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, position), log.config.indexIntervalBytes)
       },
     )
     if (fault !== null || rebuilt.nextOffset > nextOffset) {

@@ -71,7 +71,7 @@ export interface ScanEnd {
 export async function scanBatches(
   file: ReadableFile,
   options: ScanOptions,
-  visit: (buffer: Buffer, at: number, position: number) => void,
+  visit: (buffer: Buffer, bufferPosition: number, position: number) => void,
 ): Promise<ScanEnd> {
   const { size } = options
   let window = Buffer.alloc(0)
@@ -108,31 +108,31 @@ export async function scanBatches(
   return { end: position, fault: null, lastOffset, lastEpoch }
 }
 
-/** The reason why the bytes at `at` cannot be the next batch. null if they can. */
+/** The reason why the bytes at `position` cannot be the next batch. null if they can. */
 function faultAt(
   buffer: Buffer,
-  at: number,
+  position: number,
   limit: number,
   { verifyCrc, segmentBase }: ScanOptions,
   previousLastOffset: number,
   previousEpoch: number,
 ): BatchFault | null {
-  if (limit > at && isZero(buffer, at, Math.min(limit, at + BATCH_HEADER_SIZE))) return 'zero'
-  if (!isHeaderComplete(buffer, at, limit)) return 'short'
-  const size = batchSizeInBytes(buffer, at)
-  const magic = batchMagic(buffer, at)
+  if (limit > position && isZero(buffer, position, Math.min(limit, position + BATCH_HEADER_SIZE))) return 'zero'
+  if (!isHeaderComplete(buffer, position, limit)) return 'short'
+  const size = batchSizeInBytes(buffer, position)
+  const magic = batchMagic(buffer, position)
   if (size < minBatchSize(magic)) return 'length'
   if (magic < 0 || magic > 2) return 'magic'
-  if (at + size > limit) return 'cut'
-  if (verifyCrc && !isCrcValid(buffer, at, size)) return 'crc'
-  const lastOffset = lastOffsetOf(buffer, at)
+  if (position + size > limit) return 'cut'
+  if (verifyCrc && !isCrcValid(buffer, position, size)) return 'crc'
+  const lastOffset = lastOffsetOf(buffer, position)
   // An index cannot contain such an offset, so the header must be damaged.
   if (lastOffset - segmentBase > MAX_RELATIVE_OFFSET) return 'offset'
   // In a compressed message of magic 0 and 1, the first offset is known only after decompression.
-  if (batchBaseOffset(buffer, at) <= previousLastOffset) return 'offset'
+  if (batchBaseOffset(buffer, position) <= previousLastOffset) return 'offset'
   if (magic < 2) return null
-  if (batchLastOffsetDelta(buffer, at) < 0) return 'offset'
-  if (leaderEpochOf(buffer, at) < previousEpoch) return 'epoch'
+  if (batchLastOffsetDelta(buffer, position) < 0) return 'offset'
+  if (leaderEpochOf(buffer, position) < previousEpoch) return 'epoch'
   return null
 }
 

@@ -60,9 +60,9 @@ export class SegmentIndexes {
    */
   async repair(segment: Segment, file: ReadableFile): Promise<Indexes> {
     const rebuilt = new Segment(segment.baseOffset, 0)
-    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, at) => {
-      const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
-      rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, at), this.#intervalBytes())
+    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, position) => {
+      const [size, lastOffset] = [batchSizeInBytes(buffer, position), lastOffsetOf(buffer, position)]
+      rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, position), this.#intervalBytes())
     })
     if (segment.sealed) rebuilt.addLastTimeEntry()
     this.#loaded.delete(segment)
@@ -115,7 +115,7 @@ export async function scanMaxTimestamp(
   file: ReadableFile,
   times: TimeIndex,
   scan: ScanOptions,
-  visit?: (buffer: Buffer, at: number) => void,
+  visit?: (buffer: Buffer, position: number) => void,
 ): Promise<MaxTimestamp> {
   const isEmpty = times.entries === 0
   const indexed = isEmpty ? -1 : times.lastOffset
@@ -123,9 +123,9 @@ export async function scanMaxTimestamp(
   let offset = indexed
   let hasReachedEntry = isEmpty
   let isConsistent = isEmpty
-  const end = await scanBatches(file, scan, (buffer, at) => {
-    visit?.(buffer, at)
-    const [latest, lastOffset] = [maxTimestampOf(buffer, at), lastOffsetOf(buffer, at)]
+  const end = await scanBatches(file, scan, (buffer, position) => {
+    visit?.(buffer, position)
+    const [latest, lastOffset] = [maxTimestampOf(buffer, position), lastOffsetOf(buffer, position)]
     if (!hasReachedEntry && lastOffset >= indexed) {
       hasReachedEntry = true
       isConsistent = latest === times.lastTimestamp

@@ -86,8 +86,8 @@ export function encodeCommit(entries: readonly WalEntry[], baseLsn: number, comm
 }
 
 /** Seeded with the LSN, which clients cannot know, so a record's value cannot pose as an entry after a torn header. */
-function headerCrc(bytes: Buffer, at: number, lsn: number): number {
-  return crc32c(bytes, at + MARKER_ID_AT, at + HEADER_CRC_AT, lsn >>> 0)
+function headerCrc(bytes: Buffer, position: number, lsn: number): number {
+  return crc32c(bytes, position + MARKER_ID_AT, position + HEADER_CRC_AT, lsn >>> 0)
 }
 
 /** A range of a WAL file that is not a valid entry. */
@@ -143,8 +143,8 @@ function findHeader(bytes: Buffer, from: number, baseLsn: number): number {
   return -1
 }
 
-function headerFault(bytes: Buffer, at: number): WalFault {
-  return { position: at, entry: null, isIncomplete: isIncomplete(bytes, at, at + HEADER_BYTES) }
+function headerFault(bytes: Buffer, position: number): WalFault {
+  return { position, entry: null, isIncomplete: isIncomplete(bytes, position, position + HEADER_BYTES) }
 }
 
 /** The range begins and ends with a sentinel, so a sector that never reached the disk leaves one of these traces. */

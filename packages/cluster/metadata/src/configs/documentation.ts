@@ -7,7 +7,7 @@ export async function loadConfigDocumentation(): Promise<(name: string) => strin
   return (name) => {
     const definition = topicConfigs.get(name) ?? groupConfigs.get(name) ?? brokerConfigOf(name)
     const names = [name, definition?.name, definition?.synonyms[0]?.name]
-    const text = names.map((one) => configTexts.get(one ?? '')).find((one) => one !== undefined)
+    const text = names.map((name) => configTexts.get(name ?? '')).find((candidate) => candidate !== undefined)
     if (text !== undefined) return text + effectOf(definition?.name ?? name)
     return definition?.internal === true
       ? 'An internal setting of Apache Kafka: leave it at its default.'

@@ -379,7 +379,7 @@ export class TopicsDelta {
 
 function samePartition(a: PartitionRegistration, b: PartitionRegistration): boolean {
   const arraysEqual = (left: readonly unknown[], right: readonly unknown[]) =>
-    left.length === right.length && left.every((value, at) => value === right[at])
+    left.length === right.length && left.every((value, index) => value === right[index])
   return (
     a.leader === b.leader &&
     a.leaderEpoch === b.leaderEpoch &&

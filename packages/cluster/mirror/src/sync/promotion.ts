@@ -46,11 +46,11 @@ export class Promotion {
         ? `${QUIET_PERIOD_MS / 1000} s without a write in the source`
         : `the source is still receiving writes, for example in ${name}. Stop its producers`
     }
-    const open = ends.find(({ offset }, at) => stable[at]!.offset !== offset)
+    const open = ends.find(({ offset }, index) => stable[index]!.offset !== offset)
     if (open !== undefined) return `the source has an open transaction in ${nameOf(open)}`
     // A report from before the last records could lack a gap.
     const behind = ends.find(
-      (end, at) => local[at]!.offset !== end.offset || reportedEnds.get(nameOf(end)) !== end.offset,
+      (end, index) => local[index]!.offset !== end.offset || reportedEnds.get(nameOf(end)) !== end.offset,
     )
     return behind === undefined ? null : `the last records of ${nameOf(behind)}`
   }

@@ -28,7 +28,7 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
   if (other !== undefined) {
     throw new Error(`the source cluster id changed from ${other.topicState.sourceClusterId} to ${clusterId}`)
   }
-  const mirrored = new Map(pass.topics().map((one) => [one.topic.name, one]))
+  const mirrored = new Map(pass.topics().map((mirror) => [mirror.topic.name, mirror]))
   const control = [broker.controlResources, await source.admin().cluster.controlResources()]
   const listed = selectTopics(pass, await source.admin().topics.list(pass.call), new Set(mirrored.keys()), control)
   if (listed.length === 0) {

@@ -170,8 +170,8 @@ export class Core {
   appendControl(records: readonly ControlRecord[]): number {
     const baseOffset = this.log.endOffset
     this.#logWork.push({ type: 'appendControl', baseOffset, epoch: this.epoch, records })
-    const entries = records.map((record, at) => ({
-      offset: baseOffset + at,
+    const entries = records.map((record, index) => ({
+      offset: baseOffset + index,
       kraftVersion: record.type === 'kraftVersion' ? record.version : null,
       voters: record.type === 'voters' ? record.voters : null,
     }))

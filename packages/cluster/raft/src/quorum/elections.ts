@@ -133,9 +133,12 @@ export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'
   if (core.role.name === 'Follower' && core.role.leaderId === partition.leaderId) {
     const candidates =
       partition.preferredCandidates.length > 0
-        ? partition.preferredCandidates.map((one) => ({ id: one.candidateId, directoryId: one.candidateDirectoryId }))
+        ? partition.preferredCandidates.map((candidate) => ({
+            id: candidate.candidateId,
+            directoryId: candidate.candidateDirectoryId,
+          }))
         : partition.preferredSuccessors.map((successor) => ({ id: successor, directoryId: ZERO_UUID }))
-    const position = candidates.findIndex((one) => isSameVoter(one, core.self))
+    const position = candidates.findIndex((candidate) => isSameVoter(candidate, core.self))
     core.role.fetchDeadlineMs = core.nowMs + successorBackoffMs(core, position, candidates.length)
     // Grant pre-votes to higher-ranked successors without waiting for the fetch timeout.
     core.role.suspectsLeader = true

@@ -323,8 +323,8 @@ export class Invariants {
   /** The log may have only one uncommitted change of the voters. */
   #checkVoterChanges({ key, disk }: WatchedReplica): void {
     const sets = disk.control.filter(({ voters }) => voters !== null)
-    const changes = sets.filter(({ offset, voters }, at) => {
-      const before = sets[at - 1]?.voters ?? voters!
+    const changes = sets.filter(({ offset, voters }, index) => {
+      const before = sets[index - 1]?.voters ?? voters!
       return offset >= this.committedOffset && before.map(keyOf).join() !== voters!.map(keyOf).join()
     })
     this.#assertRule(
@@ -341,7 +341,7 @@ export class Invariants {
 
 function isReachable(from: Role, to: Role): boolean {
   const next = TRANSITIONS_WITHIN_EPOCH[from]
-  return next.includes(to) || next.some((one) => TRANSITIONS_WITHIN_EPOCH[one].includes(to) && one !== 'Candidate')
+  return next.includes(to) || next.some((role) => TRANSITIONS_WITHIN_EPOCH[role].includes(to) && role !== 'Candidate')
 }
 
 /** A replica whose disk may contain a batch. */

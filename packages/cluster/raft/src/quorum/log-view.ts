@@ -71,7 +71,7 @@ export class LogView {
   }
 
   snapshot({ offset, epoch }: SnapshotId): SizedSnapshot | null {
-    return this.#snapshots.find((one) => one.offset === offset && one.epoch === epoch) ?? null
+    return this.#snapshots.find((snapshot) => snapshot.offset === offset && snapshot.epoch === epoch) ?? null
   }
 
   append(endOffset: number, epoch: number, control: readonly ControlEntry[]): void {
@@ -115,7 +115,7 @@ export class LogView {
     )
     this.#epochs = this.#epochs
       .slice(first)
-      .map((one) => ({ epoch: one.epoch, startOffset: Math.max(one.startOffset, startOffset) }))
+      .map((epoch) => ({ epoch: epoch.epoch, startOffset: Math.max(epoch.startOffset, startOffset) }))
   }
 
   /** Compares the end of a follower's log with this one. */
@@ -143,7 +143,7 @@ export class LogView {
   /** The end of the epoch, or of the nearest one before it. */
   #endOffsetForEpoch(epoch: number): EpochEnd {
     if (epoch >= this.lastEpoch) return { epoch: this.lastEpoch, offset: this.#endOffset }
-    const next = this.#epochs.findIndex((one) => one.epoch > epoch)
+    const next = this.#epochs.findIndex((candidate) => candidate.epoch > epoch)
     const offset = this.#epochs[next]?.startOffset ?? this.#endOffset
     const [oldest] = this.#snapshots
     const before = next > 0 ? this.#epochs[next - 1]!.epoch : null

@@ -78,7 +78,7 @@ export function voteResponse(
   const { leaderId, leaderEpoch } = leader
   const partition = createVoteResponsePartitionData({ errorCode, leaderId, leaderEpoch, voteGranted })
   const topics = [createVoteResponseTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
-  const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createVoteResponseNodeEndpoint(one))
+  const nodeEndpoints = endpointsOf(leader, version >= 1).map((endpoint) => createVoteResponseNodeEndpoint(endpoint))
   return { api: 'Vote', body: createVoteResponse({ topics, nodeEndpoints }) }
 }
 
@@ -86,7 +86,9 @@ export function beginQuorumEpochResponse(leader: KnownLeader, version: number, e
   const { leaderId, leaderEpoch } = leader
   const partition = createBeginQuorumEpochResponsePartitionData({ errorCode, leaderId, leaderEpoch })
   const topics = [createBeginQuorumEpochResponseTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
-  const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createBeginQuorumEpochResponseNodeEndpoint(one))
+  const nodeEndpoints = endpointsOf(leader, version >= 1).map((endpoint) =>
+    createBeginQuorumEpochResponseNodeEndpoint(endpoint),
+  )
   return { api: 'BeginQuorumEpoch', body: createBeginQuorumEpochResponse({ topics, nodeEndpoints }) }
 }
 
@@ -94,7 +96,9 @@ export function endQuorumEpochResponse(leader: KnownLeader, version: number, err
   const { leaderId, leaderEpoch } = leader
   const partition = createEndQuorumEpochResponsePartitionData({ errorCode, leaderId, leaderEpoch })
   const topics = [createEndQuorumEpochResponseTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })]
-  const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createEndQuorumEpochResponseNodeEndpoint(one))
+  const nodeEndpoints = endpointsOf(leader, version >= 1).map((endpoint) =>
+    createEndQuorumEpochResponseNodeEndpoint(endpoint),
+  )
   return { api: 'EndQuorumEpoch', body: createEndQuorumEpochResponse({ topics, nodeEndpoints }) }
 }
 
@@ -111,7 +115,7 @@ export function fetchResponse(
   })
   const topic = { topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }
   const responses = [createFetchResponseFetchableTopicResponse(topic)]
-  const nodeEndpoints = endpointsOf(leader, version >= 17).map((one) => createFetchResponseNodeEndpoint(one))
+  const nodeEndpoints = endpointsOf(leader, version >= 17).map((endpoint) => createFetchResponseNodeEndpoint(endpoint))
   return { api: 'Fetch', body: createFetchResponse({ responses, nodeEndpoints }) }
 }
 
@@ -124,7 +128,9 @@ export function fetchSnapshotResponse(
   const currentLeader = createFetchSnapshotResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
   const partition = createFetchSnapshotResponsePartitionSnapshot({ currentLeader, ...data })
   const topics = [createFetchSnapshotResponseTopicSnapshot({ name: METADATA_TOPIC, partitions: [partition] })]
-  const nodeEndpoints = endpointsOf(leader, version >= 1).map((one) => createFetchSnapshotResponseNodeEndpoint(one))
+  const nodeEndpoints = endpointsOf(leader, version >= 1).map((endpoint) =>
+    createFetchSnapshotResponseNodeEndpoint(endpoint),
+  )
   return { api: 'FetchSnapshot', body: createFetchSnapshotResponse({ topics, nodeEndpoints }) }
 }
 

@@ -111,7 +111,7 @@ function voterRequest(core: Core, role: Follower): RaftRequest | null {
       minSupportedVersion: KRAFT_VERSIONS.min,
       maxSupportedVersion: KRAFT_VERSIONS.max,
     })
-    const listeners = endpoints.map((one) => createUpdateRaftVoterRequestListener(one))
+    const listeners = endpoints.map((endpoint) => createUpdateRaftVoterRequestListener(endpoint))
     const currentLeaderEpoch = core.epoch
     const body = { clusterId, currentLeaderEpoch, voterId, voterDirectoryId, listeners, kRaftVersionFeature }
     return { api: 'UpdateRaftVoter', body: createUpdateRaftVoterRequest(body) }
@@ -123,7 +123,7 @@ function voterRequest(core: Core, role: Follower): RaftRequest | null {
     const body = createRemoveRaftVoterRequest({ clusterId, voterId, voterDirectoryId: old.directoryId })
     return { api: 'RemoveRaftVoter', body }
   }
-  const listeners = endpoints.map((one) => createAddRaftVoterRequestListener(one))
+  const listeners = endpoints.map((endpoint) => createAddRaftVoterRequestListener(endpoint))
   const timeoutMs = timeouts.requestTimeoutMs
   const body = { clusterId, timeoutMs, voterId, voterDirectoryId, listeners, ackWhenCommitted: false }
   return { api: 'AddRaftVoter', body: createAddRaftVoterRequest(body) }
@@ -157,7 +157,7 @@ function fetchFromBootstrapServer(core: Core): number {
   const isOwn = (host: string, port: number): boolean =>
     options.endpoints.some((own) => own.host === host && own.port === port)
   const servers = options.bootstrapServers
-    .map(({ host, port }, at) => ({ id: -2 - at, host, port }))
+    .map(({ host, port }, index) => ({ id: -2 - index, host, port }))
     .filter(({ host, port }) => !isOwn(host, port))
   if (servers.length === 0) return Infinity
   const first = options.random.below(servers.length)

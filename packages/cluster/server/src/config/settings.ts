@@ -119,8 +119,8 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
 /** Parses a comma-separated list of addresses and networks. Throws a ConfigError for `name`. */
 export function networksOf(name: string, value = ''): IpNetwork[] {
   if (value.trim() === '') return []
-  return value.split(',').map((one) => {
-    const network = parseIpNetwork(one.trim())
+  return value.split(',').map((text) => {
+    const network = parseIpNetwork(text.trim())
     if (network !== null) return network
     throw ConfigError.invalid(name, value, 'expected addresses or networks, such as 127.0.0.1,10.0.0.0/8')
   })

@@ -109,7 +109,7 @@ export class NodeListeners {
     const limits = limitsOf(config)
     this.#metadata.image = options.image
     const configs = options.broker?.metadata.configs ?? staticConfigs(config)
-    const clientListeners = this.#boundListeners.filter((one) => one.kind === 'broker').length
+    const clientListeners = this.#boundListeners.filter((listener) => listener.kind === 'broker').length
     const defaultLimit = defaultMaxConnections(world.disk.maxOpenFiles, clientListeners)
     const rates = (this.#rates ??= new ConnectionRates(config, world.clock))
     const topic = config.properties.get('ottla.audit.topic') ?? ''
@@ -151,12 +151,12 @@ export class NodeListeners {
 
   /** Each kind of listener has its own limits, so that clients cannot lock out controllers. */
   #connectionsOfOthers(bound: BoundListener): OtherConnections {
-    const others = this.#boundListeners.filter((one) => one !== bound && one.kind === bound.kind)
+    const others = this.#boundListeners.filter((listener) => listener !== bound && listener.kind === bound.kind)
     const sum = (countOf: (listener: ServerListener<ConnectionContext>) => number): number =>
       others.reduce((total, { listener }) => total + (listener === null ? 0 : countOf(listener)), 0)
     return {
       count: () => sum(({ connectionCount }) => connectionCount),
-      from: (ip) => sum((one) => one.connectionsFrom(ip)),
+      from: (ip) => sum((listener) => listener.connectionsFrom(ip)),
     }
   }
 

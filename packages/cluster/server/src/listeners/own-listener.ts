@@ -29,8 +29,8 @@ export function ownNetwork({ name, hasTls, advertised, direct }: OwnListener, se
   const plain = new NodeNetwork()
   const [own, others] = hasTls ? [security.ownNetwork(name), security.tlsNetwork(name)] : [plain, plain]
   // Without `advertised.listeners`, a broker responds with the address that the client has used.
-  const isOwn = (one: Address): boolean =>
-    [advertised, direct].some((other) => one.host === other.host && one.port === other.port)
+  const isOwn = (address: Address): boolean =>
+    [advertised, direct].some((other) => address.host === other.host && address.port === other.port)
   return {
     listen: () => Promise.reject(new NetworkError('a client network cannot accept connections', 'EINVAL')),
     connect: (address) => (isOwn(address) ? own.connect(direct) : others.connect(address)),

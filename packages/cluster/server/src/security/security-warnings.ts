@@ -44,7 +44,7 @@ export function securityWarnings(config: BrokerConfig): string[] {
   for (const { name, securityProtocol } of config.listeners) {
     if (securityProtocol !== 'SASL_PLAINTEXT') continue
     const enabled = config.ofListener(name, 'sasl.enabled.mechanisms') as readonly string[]
-    const mechanisms = CLEARTEXT_MECHANISMS.filter((one) => enabled.includes(one)).join(' and ')
+    const mechanisms = CLEARTEXT_MECHANISMS.filter((mechanism) => enabled.includes(mechanism)).join(' and ')
     if (mechanisms === '') continue
     warnings.push(
       `listener ${name} uses ${mechanisms} without TLS, so others on the network can read the secrets: use SASL_SSL`,

@@ -26,8 +26,8 @@ export async function isNewCluster(
   for (let attempt = 0; ; attempt++) {
     const epochs = await Promise.allSettled(others.map((address) => fetchLatestEpoch(options, clusterId, address)))
     if (epochs.some((epoch) => epoch.status === 'fulfilled' && epoch.value > 0)) return false
-    const missing = epochs.flatMap((epoch, at) =>
-      epoch.status === 'rejected' ? `${formatAddress(others[at]!)}: ${(epoch.reason as Error).message}` : [],
+    const missing = epochs.flatMap((epoch, index) =>
+      epoch.status === 'rejected' ? `${formatAddress(others[index]!)}: ${(epoch.reason as Error).message}` : [],
     )
     if (missing.length === 0) return true
     if (attempt % ATTEMPTS_PER_LOG_LINE === 0) {

@@ -54,7 +54,7 @@ export function watchExpiry(
 
 /** Considers only the listener's certificate chain, not the rest of the truststore. */
 function firstToExpire(context: SecureContextOptions): X509Certificate | undefined {
-  const pem = [context.cert, context.ca].filter((one) => typeof one === 'string').join('')
+  const pem = [context.cert, context.ca].filter((certificate) => typeof certificate === 'string').join('')
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
   // If an issuer was renewed, the truststore may have both certificates. The later one wins.
   const issuers = blocks.flatMap(tryParse).sort((a, b) => expiryMs(b) - expiryMs(a))

@@ -12,7 +12,7 @@ import { type PartitionId, type RemoteSegment, SegmentState } from './remote-seg
 /** The key is Java's hash of the two halves of the topic id and the partition. */
 export function metadataPartitionOf({ topicId, index }: PartitionId, partitionCount: number): number {
   const id = Buffer.from(uuidToBytes(topicId))
-  const half = (at: number): number => id.readInt32BE(at) ^ id.readInt32BE(at + 4)
+  const half = (position: number): number => id.readInt32BE(position) ^ id.readInt32BE(position + 4)
   const key = Buffer.alloc(4)
   key.writeInt32BE([half(8), half(0), index].reduce((hash, part) => (Math.imul(31, hash) + part) | 0, 1))
   return partitionOfKey(key, partitionCount)
@@ -41,9 +41,9 @@ export function recordOf(segment: RemoteSegment, state: number, brokerId: number
     startOffset: segment.startOffset,
     endOffset: segment.nextOffset - 1,
     maxTimestampMs: segment.maxTimestamp,
-    segmentLeaderEpochs: segment.epochs.map((one) => ({
-      leaderEpoch: one.epoch,
-      offset: one.startOffset,
+    segmentLeaderEpochs: segment.epochs.map((epoch) => ({
+      leaderEpoch: epoch.epoch,
+      offset: epoch.startOffset,
       unknownTags: null,
     })),
     segmentSizeInBytes: segment.size,

@@ -111,7 +111,7 @@ export class DownloadCache {
         continue
       }
       if (result !== undefined || this.#pending.has(key) || this.#queue.length > 0) return
-      const aheadBytes = [...this.#prefetched.values()].reduce((sum, one) => sum + one, bytes)
+      const aheadBytes = [...this.#prefetched.values()].reduce((sum, size) => sum + size, bytes)
       if (aheadBytes <= this.limitBytes * PREFETCH_SHARE && this.#enqueue(step.value, client) !== null) {
         this.#prefetched.set(key, bytes)
       }
@@ -142,7 +142,7 @@ export class DownloadCache {
   /** Queues a download. Returns null if the queue, or the client's share of it, is full. */
   #enqueue(download: Download, client: string): PendingDownload | null {
     const limit = this.#broker.config.number('remote.log.reader.max.pending.tasks')
-    const clientPending = [...this.#pending.values()].filter((one) => one.client === client).length
+    const clientPending = [...this.#pending.values()].filter((download) => download.client === client).length
     if (this.#queue.length >= limit || clientPending >= Math.max(1, limit * CLIENT_SHARE)) return null
     const pending = { download, client, wake: new Set<() => void>() }
     this.#pending.set(download.key, pending)

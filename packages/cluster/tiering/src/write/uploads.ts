@@ -114,7 +114,7 @@ export class Uploads {
   #describe({ baseOffset, nextOffset, size }: LocalSegment, files: SegmentFiles): RemoteSegment {
     const { id: brokerId, clock, random } = this.#context.broker
     const epochs = files.epochs
-      .filter((_, at) => (files.epochs[at + 1]?.startOffset ?? Infinity) > baseOffset)
+      .filter((_, index) => (files.epochs[index + 1]?.startOffset ?? Infinity) > baseOffset)
       .map(({ epoch, startOffset }) => ({ epoch, startOffset: Math.max(startOffset, baseOffset) }))
     if (epochs.length === 0) {
       throw new Error(

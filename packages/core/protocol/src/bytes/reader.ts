@@ -266,9 +266,9 @@ export class Reader {
   }
 
   /** Reads the bigint in one step. Computing it from two halves would create three more bigints as garbage. */
-  #readBigInt64(at: number): bigint {
+  #readBigInt64(position: number): bigint {
     this.#dataView ??= new DataView(this.buffer.buffer, this.buffer.byteOffset, this.buffer.length)
-    return this.#dataView.getBigInt64(at)
+    return this.#dataView.getBigInt64(position)
   }
 
   #readUtf8(length: number): string {

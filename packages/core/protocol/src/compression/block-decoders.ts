@@ -21,8 +21,8 @@ const { Module, Instance } = (globalThis as unknown as { readonly WebAssembly: W
 
 interface Decoders {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): void }
-  lz4(at: number, end: number, outputStart: number, limit: number): number
-  snappy(at: number, end: number, outputStart: number, limit: number): number
+  lz4(position: number, end: number, outputStart: number, limit: number): number
+  snappy(position: number, end: number, outputStart: number, limit: number): number
 }
 
 let code: object | null = null

@@ -15,7 +15,7 @@ interface ZlibStream {
     writeSync?(
       flush: number,
       from: Buffer,
-      at: number,
+      position: number,
       length: number,
       to: Buffer,
       toAt: number,

@@ -32,10 +32,10 @@ export const snappy: Codec = {
   },
 }
 
-function isXerialHeader(bytes: Buffer, at: number): boolean {
+function isXerialHeader(bytes: Buffer, position: number): boolean {
   return (
-    at + XERIAL_HEADER.length <= bytes.length &&
-    bytes.compare(XERIAL_HEADER, 0, XERIAL_MAGIC_SIZE, at, at + XERIAL_MAGIC_SIZE) === 0
+    position + XERIAL_HEADER.length <= bytes.length &&
+    bytes.compare(XERIAL_HEADER, 0, XERIAL_MAGIC_SIZE, position, position + XERIAL_MAGIC_SIZE) === 0
   )
 }
 

@@ -156,12 +156,12 @@ interface ZlibInfoResult {
   readonly engine: { readonly bytesWritten: number }
 }
 
-/** The size of the skippable frame at `at`. 0 if there is none, or only a part of it. */
-function skippableFrameSize(bytes: Buffer, at: number): number {
-  if (at + ZSTD_SKIPPABLE_HEADER_BYTES > bytes.length) return 0
-  if (bytes.readUInt32LE(at) >>> 4 !== ZSTD_SKIPPABLE_MAGIC) return 0
-  const size = ZSTD_SKIPPABLE_HEADER_BYTES + bytes.readUInt32LE(at + 4)
-  return at + size > bytes.length ? 0 : size
+/** The size of the skippable frame at `position`. 0 if there is none, or only a part of it. */
+function skippableFrameSize(bytes: Buffer, position: number): number {
+  if (position + ZSTD_SKIPPABLE_HEADER_BYTES > bytes.length) return 0
+  if (bytes.readUInt32LE(position) >>> 4 !== ZSTD_SKIPPABLE_MAGIC) return 0
+  const size = ZSTD_SKIPPABLE_HEADER_BYTES + bytes.readUInt32LE(position + 4)
+  return position + size > bytes.length ? 0 : size
 }
 
 /** True if this version of Node has zstd. */

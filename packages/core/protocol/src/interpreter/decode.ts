@@ -35,7 +35,7 @@ export function interpret(message: Message, bytes: Buffer, version: number): Int
 /** Restores the order of the tables: structs in tagged fields were read after all others. */
 function sortInSchemaOrder(found: readonly TagsAtPath[], json: JsonObject): readonly TagsAtPath[] {
   if (found.length < 2) return found
-  const byPath = new Map(found.map((one) => [one.path, one]))
+  const byPath = new Map(found.map((tagged) => [tagged.path, tagged]))
   const ordered: TagsAtPath[] = []
   const visit = (value: JsonValue, path: string): void => {
     if (Array.isArray(value)) {
@@ -82,13 +82,15 @@ class Decoder {
     for (let left = this.reader.tagCount(); left > 0; left--) {
       const tag = this.reader.uvarint()
       const end = this.reader.tagEnd()
-      const field = struct.fields.find((one) => one.tag?.number === tag && isTagged(one, this.#version))
+      const field = struct.fields.find(
+        (candidate) => candidate.tag?.number === tag && isTagged(candidate, this.#version),
+      )
       if (field === undefined) {
         unknown = this.reader.unknownTag(unknown, tag, end)
         continue
       }
       const childPath = fieldPath(path, field.jsonName)
-      const before = this.unknownTags.filter((one) => !isWithin(one.path, childPath))
+      const before = this.unknownTags.filter((tag) => !isWithin(tag.path, childPath))
       // If a tag appears twice, the second one replaces everything from the first.
       this.unknownTags.splice(0, this.unknownTags.length, ...before)
       const value = this.#tagged(field, childPath)

@@ -94,7 +94,7 @@ class Encoder {
       const value = json.get(field.jsonName)
       if (value === undefined) continue
       const childPath = fieldPath(path, field.jsonName)
-      const hasUnknown = [...this.#unknownTags.keys()].some((one) => isWithin(one, childPath))
+      const hasUnknown = [...this.#unknownTags.keys()].some((tagPath) => isWithin(tagPath, childPath))
       if (!hasUnknown && equalJson(value, defaultValue(field, this.#version))) continue
       const inner = new Target()
       this.#field(inner, field, value, childPath, true)

@@ -23,18 +23,18 @@ export class AbortedBatches {
    * True if the batch has records of an aborted transaction. Call for each batch of format 2 in their order, also for
    * markers.
    */
-  isAborted(bytes: Buffer, at: number): boolean {
-    if (!isTransactional(bytes, at)) return false
+  isAborted(bytes: Buffer, position: number): boolean {
+    if (!isTransactional(bytes, position)) return false
     const upcoming = this.#upcoming
-    const last = batchLastOffset(bytes, at)
+    const last = batchLastOffset(bytes, position)
     while (upcoming.length > 0 && upcoming.at(-1)!.firstOffset <= last) {
       this.#abortedProducerIds.add(upcoming.pop()!.producerId)
     }
-    const producer = batchProducerId(bytes, at)
+    const producer = batchProducerId(bytes, position)
     if (!this.#abortedProducerIds.has(producer)) return false
-    if (!isControlBatch(bytes, at)) return true
+    if (!isControlBatch(bytes, position)) return true
     const cursor = new RecordCursor()
-    const type = cursor.open(bytes, at) && cursor.next() ? readControlRecordType(cursor.key) : null
+    const type = cursor.open(bytes, position) && cursor.next() ? readControlRecordType(cursor.key) : null
     if (type === ControlRecordType.ABORT) this.#abortedProducerIds.delete(producer)
     return false
   }

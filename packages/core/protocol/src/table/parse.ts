@@ -232,8 +232,8 @@ class Parser {
     return at < 0 ? undefined : line.words[at + 1]
   }
 
-  #word(line: Line, at: number): string {
-    const word = line.words[at]
+  #word(line: Line, index: number): string {
+    const word = line.words[index]
     if (word === undefined) throw this.#error(line, 'incomplete line')
     return word
   }

@@ -26,14 +26,14 @@ export class Availability {
   }
 
   /** Calls `read` unless the partition is unavailable. */
-  async attempt(at: TopicPartition, read: () => Promise<void>): Promise<void> {
-    if (this.failureOf(at) !== undefined) return
+  async attempt(partition: TopicPartition, read: () => Promise<void>): Promise<void> {
+    if (this.failureOf(partition) !== undefined) return
     // A broker or topic takes many partitions with it. Only the first ones wait for a leader.
-    if (this.#failures.size > 0 && this.#kafka.engine.metadata.leader(at.topic, at.partition) === null) {
-      this.#failures.set(partitionName(at), 'LEADER_NOT_AVAILABLE')
+    if (this.#failures.size > 0 && this.#kafka.engine.metadata.leader(partition.topic, partition.partition) === null) {
+      this.#failures.set(partitionName(partition), 'LEADER_NOT_AVAILABLE')
       return
     }
-    await read().catch((error: unknown) => this.#recordFailure(partitionName(at), error))
+    await read().catch((error: unknown) => this.#recordFailure(partitionName(partition), error))
   }
 
   /** Gives the failed partitions that now have a leader another chance. Returns true if there are any. */

@@ -46,9 +46,9 @@ export class PartitionBackup {
   #lastBatch: string | null = null
   #openTransactions = new OpenTransactions([])
 
-  constructor(attempt: Attempt, at: TopicPartition, start: number, mayHaveHoles: boolean) {
+  constructor(attempt: Attempt, partition: TopicPartition, start: number, mayHaveHoles: boolean) {
     this.#attempt = attempt
-    this.topicPartition = at
+    this.topicPartition = partition
     this.start = start
     this.end = start
     this.#mayHaveHoles = mayHaveHoles

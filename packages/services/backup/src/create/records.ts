@@ -94,10 +94,10 @@ export class RecordsBackup {
   }
 
   #save(topic: SourceTopic, starts: ReadonlyMap<string, number>, cuts: ReadonlyMap<string, number>): SavedTopic {
-    const partitions = topic.partitions.map((at) => {
-      const failure = this.#availability.failureOf(at)
-      if (failure !== undefined) return carryForward(this.#previousPartition(topic, at), failure)
-      const name = partitionName(at)
+    const partitions = topic.partitions.map((partition) => {
+      const failure = this.#availability.failureOf(partition)
+      if (failure !== undefined) return carryForward(this.#previousPartition(topic, partition), failure)
+      const name = partitionName(partition)
       return this.#copies.get(topic.id + name)!.saved(starts.get(name)!, cuts.get(name)!)
     })
     return { ...topic, partitions }
@@ -130,7 +130,9 @@ export class RecordsBackup {
   async #prepareTopics(): Promise<SourceTopic[]> {
     const topics = await sourceTopics(this.#attempt.kafka, this.#isIncluded)
     const added = topics.flatMap((topic) =>
-      topic.partitions.flatMap((at) => (this.#copies.has(topic.id + partitionName(at)) ? [] : { topic, at })),
+      topic.partitions.flatMap((partition) =>
+        this.#copies.has(topic.id + partitionName(partition)) ? [] : { topic, at: partition },
+      ),
     )
     const partitions = added.map(({ at }) => at)
     const starts = await this.#availability.listOffsets(partitions, 'start')
@@ -151,7 +153,9 @@ export class RecordsBackup {
   #copiesOf(topics: readonly SourceTopic[]): { key: string; copy: PartitionBackup }[] {
     return topics
       .flatMap(({ id, partitions }) =>
-        partitions.filter((at) => this.#availability.failureOf(at) === undefined).map((at) => id + partitionName(at)),
+        partitions
+          .filter((partition) => this.#availability.failureOf(partition) === undefined)
+          .map((partition) => id + partitionName(partition)),
       )
       .map((key) => ({ key, copy: this.#copies.get(key)! }))
   }

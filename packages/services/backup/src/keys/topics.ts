@@ -34,9 +34,14 @@ export async function readClusterKeys(kafka: Kafka): Promise<ClusterKeys> {
   }
 }
 
-async function readPartition(kafka: Kafka, at: TopicPartition, start: number, end: number): Promise<KeyPartition> {
+async function readPartition(
+  kafka: Kafka,
+  partition: TopicPartition,
+  start: number,
+  end: number,
+): Promise<KeyPartition> {
   const latest = new Map<string, KeyPartition['records'][number]>()
-  for await (const records of readCommitted(kafka, { ...at, from: start, to: end })) {
+  for await (const records of readCommitted(kafka, { ...partition, from: start, to: end })) {
     for (const record of toKeyRecords(records)) {
       latest.delete(record.key)
       latest.set(record.key, record)

@@ -42,7 +42,7 @@ export interface Cut {
 export function outcomesAtCut({ offset, pending }: Cut): (OpenTransaction & { readonly isCommit: boolean })[] {
   return pending
     .filter(({ first, marker }) => first < offset && (marker?.offset ?? Infinity) >= offset)
-    .map((one) => ({ ...one, isCommit: one.isCommit === true }))
+    .map((transaction) => ({ ...transaction, isCommit: transaction.isCommit === true }))
 }
 
 export class CutFinder {
@@ -178,10 +178,10 @@ export class CutFinder {
     return marker!.atMs <= seen.atMs + MARKER_MATCH_WINDOW_MS
   }
 
-  #decide(cut: Cut, one: PendingTransaction, isCommit: boolean): void {
-    one.isCommit = isCommit
-    if (isCommit) cut.offset = Math.max(cut.offset, one.next)
-    this.#observeMarker(one.marker)
+  #decide(cut: Cut, transaction: PendingTransaction, isCommit: boolean): void {
+    transaction.isCommit = isCommit
+    if (isCommit) cut.offset = Math.max(cut.offset, transaction.next)
+    this.#observeMarker(transaction.marker)
   }
 
   /** A transaction consumed up to `offset`, so extends the cut there and resolves the transactions before it. */

@@ -49,7 +49,7 @@ export function planKeys(
   }
   return keyring.topics.map((topic) => {
     const partitions: KeyRecord[][] = [[]]
-    for (const key of keys.filter((one) => one.topic === topic.name)) {
+    for (const key of keys.filter((candidate) => candidate.topic === topic.name)) {
       while (partitions.length <= key.partition) partitions.push([])
       partitions[key.partition]!.push(key)
     }

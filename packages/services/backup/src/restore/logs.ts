@@ -67,24 +67,26 @@ function createdBetweenRuns(log: SavedLog): SavedLog {
 }
 
 function joinRuns(
-  at: TopicPartition,
+  partition: TopicPartition,
   earlier: SavedPartition,
   later: SavedPartition,
   holdBack: (log: SavedLog, reason: string) => SavedLog,
 ): SavedLog {
-  const old = logOf(at, earlier)
-  if (later.base === 'new') return holdBack(old, `partition ${partitionName(at)} was truncated`)
+  const old = logOf(partition, earlier)
+  if (later.base === 'new') return holdBack(old, `partition ${partitionName(partition)} was truncated`)
   const added = later.chunks
     .filter(({ to }) => to > earlier.end)
     .map((chunk) => ({ ...chunk, from: Math.max(chunk.from, earlier.end) }))
   const gap = firstGap(added, earlier.end, later.end)
   // Streams purges what it has processed, so the earlier records are of no use without those in the gap.
-  if (gap !== undefined && topicPolicy(at.topic).isPurged) return { ...logOf(at, later), minCut: later.start, gap }
+  if (gap !== undefined && topicPolicy(partition.topic).isPurged) {
+    return { ...logOf(partition, later), minCut: later.start, gap }
+  }
   // If an abort marker is among the missing batches, the producer's next commit marker would expose aborted records.
   const hasMissingBatches = gap !== undefined || added.some(({ hasHoles }) => hasHoles)
   const beforeMissing = [earlier, ...added.filter(({ to }) => to < later.start)]
   if (hasMissingBatches && beforeMissing.some(({ open }) => open.length > 0)) {
-    return holdBack(old, `partition ${partitionName(at)} had an open transaction, and was purged or compacted`)
+    return holdBack(old, `partition ${partitionName(partition)} had an open transaction, and was purged or compacted`)
   }
   return { ...old, chunks: [...old.chunks, ...added], maxCut: later.cut, gap }
 }

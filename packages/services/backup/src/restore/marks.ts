@@ -98,7 +98,7 @@ export async function makeWritable(kafka: Kafka, marks: ReadonlyMap<string, Mirr
   await writeMarks(
     kafka,
     topics.map((topic) => {
-      const stoppedAt = partitionsOf(topic).map((at) => ends.get(partitionName(at))!)
+      const stoppedAt = partitionsOf(topic).map((partition) => ends.get(partitionName(partition))!)
       return [topic.name, { ...marks.get(topic.name)!, stoppedAt, writableTopicId: topic.id }]
     }),
   )

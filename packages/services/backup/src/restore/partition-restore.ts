@@ -32,9 +32,9 @@ export class PartitionRestore {
   /** The end of the log in the target. */
   #logEndOffset: number
 
-  constructor(kafka: Kafka, at: TopicPartition, restoreId: string, end: number) {
+  constructor(kafka: Kafka, partition: TopicPartition, restoreId: string, end: number) {
     this.#kafka = kafka
-    this.#topicPartition = { topic: at.topic, partition: at.partition }
+    this.#topicPartition = { topic: partition.topic, partition: partition.partition }
     this.#restoreId = restoreId
     this.#logEndOffset = end
   }
@@ -75,7 +75,7 @@ export class PartitionRestore {
   async send(batches: readonly Buffer[]): Promise<void> {
     let pending: Buffer[] = []
     let size = 0
-    for (const batch of batches.filter((one) => batchNextOffset(one, 0) > this.#logEndOffset)) {
+    for (const batch of batches.filter((batch) => batchNextOffset(batch, 0) > this.#logEndOffset)) {
       pending.push(batch)
       if ((size += batch.length) < REQUEST_BYTES) continue
       await this.#produce(pending)

@@ -124,8 +124,8 @@ async function restoreRecords({ kafka, archive, point, plan, options }: RestoreC
     plan.cuts.map(({ log }) => log),
     'end',
   )
-  const restoreOf = (at: { topic: string; partition: number }) =>
-    new PartitionRestore(kafka, at, id, ends.get(partitionName(at))!)
+  const restoreOf = (partition: { topic: string; partition: number }) =>
+    new PartitionRestore(kafka, partition, id, ends.get(partitionName(partition))!)
   const advance = startStep(options, 'bytes', sum(plan.cuts.flatMap(chunksBelow).map(({ size }) => size)))
   await forEachConcurrently(plan.cuts, CONCURRENCY, (cut) => restoreOf(cut.log).restore(archive, cut, atMs, advance))
 }
@@ -134,8 +134,8 @@ export async function restoreGroups(kafka: Kafka, { groups, cuts }: RestorePlan,
   const ends = new Map(cuts.map(({ log, offset }) => [partitionName(log), Math.max(log.start, offset)]))
   await forEachConcurrently(groups, CONCURRENCY, async ({ groupId, isShared, offsets }) => {
     const restorable = offsets
-      .filter((one) => ends.has(partitionName(one)))
-      .map((one) => ({ ...one, offset: Math.min(one.offset, ends.get(partitionName(one))!) }))
+      .filter((offset) => ends.has(partitionName(offset)))
+      .map((offset) => ({ ...offset, offset: Math.min(offset.offset, ends.get(partitionName(offset))!) }))
     if (restorable.length === 0) return
     try {
       await kafka.admin().groups.commit(groupId, restorable, { isShareGroup: isShared })

@@ -26,7 +26,9 @@ export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolea
     all.map((_, partition) => ({ topic: name, partition })),
   )
   const ends = await listOffsets(kafka, partitions, 'end')
-  return [...new Set(partitions.filter((at) => ends.get(partitionName(at))! > 0).map(({ topic }) => topic))]
+  return [
+    ...new Set(partitions.filter((partition) => ends.get(partitionName(partition))! > 0).map(({ topic }) => topic)),
+  ]
 }
 
 /** A consumer or Connect worker would start before its offsets are restored. A schema registry is harmless. */

@@ -10,7 +10,7 @@ export function checkUnits(own: Avro, stored: Avro, path = 'the value'): void {
     for (const branch of own.branches) checkUnits(branch, stored, path)
   } else if (stored.kind === 'union') {
     const sameKind = stored.branches.filter(({ kind }) => kind === own.kind)
-    const sameName = sameKind.filter((one) => 'name' in one && 'name' in own && one.name === own.name)
+    const sameName = sameKind.filter((branch) => 'name' in branch && 'name' in own && branch.name === own.name)
     const [branch] = [...sameName, ...sameKind, ...stored.branches.filter(({ kind }) => kind !== 'null')]
     if (branch !== undefined) checkUnits(own, branch, path)
   } else if (own.kind === 'array' && stored.kind === 'array') {

@@ -6,12 +6,12 @@ import { entriesOf, type Fields, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } 
 import { withDataErrors } from '../errors.ts'
 
 /** Whether a bare value of this union branch could be mistaken for another branch. */
-function needsName({ fields }: Schema, at: number): boolean {
-  const { schema: own } = fields![at]!
+function needsName({ fields }: Schema, index: number): boolean {
+  const { schema: own } = fields![index]!
   // A decimal is written as bytes here, but its branch would also take a number.
   const takes = (other: Schema): boolean =>
     formOf(other) === formOf(own) || (formOf(own) === 'number' && other.name === LogicalType.decimal)
-  return fields!.some(({ schema }, other) => other !== at && takes(schema))
+  return fields!.some(({ schema }, other) => other !== index && takes(schema))
 }
 
 function formOf({ type }: Schema): string {

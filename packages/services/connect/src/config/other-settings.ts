@@ -76,7 +76,7 @@ function matches(pattern: string, name: string): boolean {
 
 /** An Apache Kafka worker can store null as a value. */
 function isAccepted({ accepted }: OtherSettings, value: string | null): boolean {
-  return ['', ...accepted].some((one) => one.toLowerCase() === (value ?? '').trim().toLowerCase())
+  return ['', ...accepted].some((candidate) => candidate.toLowerCase() === (value ?? '').trim().toLowerCase())
 }
 
 /** Computing the edit distance takes quadratic time. */

@@ -16,5 +16,5 @@ export function shortName(name: string): string {
 
 /** As in Apache Kafka, the simple class name also matches. */
 export function findPlugin<T extends Plugin>(plugins: readonly T[], name = ''): T | undefined {
-  return plugins.find((one) => one.class === name.trim() || shortName(one.class) === name.trim())
+  return plugins.find((plugin) => plugin.class === name.trim() || shortName(plugin.class) === name.trim())
 }

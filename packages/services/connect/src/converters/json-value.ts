@@ -153,7 +153,7 @@ function mapFromJson(schema: Schema, json: unknown, keepsNull: boolean): unknown
     )
   }
   const pairs = Array.isArray(json)
-    ? json.map((one: unknown) => (isFields(one) ? [one['key'], one['value']] : one))
+    ? json.map((pair: unknown) => (isFields(pair) ? [pair['key'], pair['value']] : pair))
     : null
   const isPairs = pairs?.every((pair) => Array.isArray(pair) && pair.length === 2) === true
   if (!isPairs) throw new DataError('a map must be a JSON object, or an array of pairs if its keys are not strings')

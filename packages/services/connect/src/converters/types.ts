@@ -63,8 +63,8 @@ export const converters: readonly ConverterType[] = [
       })
     },
   },
-  ...[avroConverter, jsonSchemaConverter, protobufConverter].map((one) => ({
-    ...one,
+  ...[avroConverter, jsonSchemaConverter, protobufConverter].map((converter) => ({
+    ...converter,
     restrictedTo: 'records' as const,
   })),
   {
@@ -117,7 +117,7 @@ function number(type: 'int32' | 'int16' | 'float' | 'double', size: number, writ
 export function converterOf(name: string, setting: string, props: Props): Converter {
   const type = findPlugin(converters, name)
   if (type === undefined) {
-    const known = converters.map((one) => shortName(one.class)).join(', ')
+    const known = converters.map((converter) => shortName(converter.class)).join(', ')
     throw new ConfigError(`Class ${name} could not be found. Known converters: ${known}`)
   }
   return type.create(withPrefix(props, `${setting}.`), setting === 'key.converter' ? 'key' : 'value')

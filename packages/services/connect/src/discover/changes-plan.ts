@@ -68,8 +68,8 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
     name,
     topics,
     summary: tables.map(
-      (table, at) =>
-        `table ${table.name} → topic ${topics[at]}   all rows, and then every change. A deleted row is a record without a value`,
+      (table, index) =>
+        `table ${table.name} → topic ${topics[index]}   all rows, and then every change. A deleted row is a record without a value`,
     ),
     ...(isPostgres ? { cleanupAdvice } : {}),
     config: {
@@ -79,7 +79,7 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
       'database.user': connection['connection.user']!,
       ...(password === undefined ? {} : { 'database.password': password }),
       'topic.prefix': prefix,
-      'table.include.list': fullNames.map((one) => one.replaceAll(/[^\w]/g, '\\$&')).join(','),
+      'table.include.list': fullNames.map((name) => name.replaceAll(/[^\w]/g, '\\$&')).join(','),
       'time.precision.mode': 'connect',
       transforms: 'row',
       'transforms.row.type': 'io.debezium.transforms.ExtractNewRecordState',

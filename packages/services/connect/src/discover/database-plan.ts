@@ -39,7 +39,7 @@ function planForRows(location: DatabaseAddress, tables: readonly Table[]): reado
     return {
       name: tables.length > 1 && groups.size === 1 ? safeName(location.name) : topics[0]!,
       topics,
-      summary: group.map(({ name }, at) => `table ${name} → topic ${topics[at]}   ${reading.summary}${more}`),
+      summary: group.map(({ name }, index) => `table ${name} → topic ${topics[index]}   ${reading.summary}${more}`),
       config: {
         'connector.class': 'io.confluent.connect.jdbc.JdbcSourceConnector',
         ...location.connection,
@@ -61,12 +61,14 @@ function planForTopics(
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('specify one table for each topic, in the same order')
   }
-  return topics.map((topic, at) => {
-    const name = tables[at] ?? topic
-    const table = all.find((one) => one.name === name)
+  return topics.map((topic, index) => {
+    const name = tables[index] ?? topic
+    const table = all.find((candidate) => candidate.name === name)
     if (table === undefined) {
       const known =
-        all.length === 0 ? 'It has no tables yet' : `Available tables: ${all.map((one) => one.name).join(', ')}`
+        all.length === 0
+          ? 'It has no tables yet'
+          : `Available tables: ${all.map((candidate) => candidate.name).join(', ')}`
       throw new ConfigError(
         `the database ${location.name} has no table ${name}. Create it, with a column for each field, or name another one with --tables. ${known}`,
       )

@@ -24,15 +24,15 @@ export async function planForIceberg(
   const catalog = [...url.searchParams].map(([name, value]) => [`iceberg.catalog.${name}`, value] as const)
   const uri = url.origin + url.pathname.replace(/\/$/, '')
   const warning = await probeCatalog(uri)
-  return topics.map((topic, at) => {
-    const table = tables[at] ?? `kafka.${topic.replaceAll(/\W/g, '_').toLowerCase()}`
+  return topics.map((topic, index) => {
+    const table = tables[index] ?? `kafka.${topic.replaceAll(/\W/g, '_').toLowerCase()}`
     const format = formats?.get(topic)
     const row = format?.hasChanges === true ? 'change event' : 'record'
     return {
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
       summary: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
-      ...(warning !== null && at === 0 && { cleanupAdvice: warning }),
+      ...(warning !== null && index === 0 && { cleanupAdvice: warning }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
         topics: topic,

@@ -16,17 +16,17 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
     if (tables.length > 0 && tables.length !== topics.length) {
       throw new ConfigError('specify one collection for each topic, in the same order')
     }
-    return topics.map((topic, at) => ({
+    return topics.map((topic, index) => ({
       name: safeName(`${topic}-to-${database}`),
       topics: [],
       summary: [
-        `topic ${topic} → collection ${tables[at] ?? topic}   a document for each record. A record with an _id replaces its document`,
+        `topic ${topic} → collection ${tables[index] ?? topic}   a document for each record. A record with an _id replaces its document`,
       ],
       config: {
         'connector.class': `${CONNECTOR}.MongoSinkConnector`,
         ...common,
         ...asText(formats?.get(topic)),
-        collection: tables[at] ?? topic,
+        collection: tables[index] ?? topic,
         topics: topic,
         // A record that is written again after a crash gets the same id.
         'document.id.strategy': `${CONNECTOR}.sink.processor.id.strategy.KafkaMetaDataStrategy`,

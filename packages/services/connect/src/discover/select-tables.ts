@@ -16,7 +16,7 @@ export function selectTables<T extends Pick<Table, 'name' | 'isReadable'>>(
     requested.length === 0 || requested.includes('*')
       ? tables
       : requested.map((name) => {
-          const table = tables.find((one) => one.name === name || `public.${one.name}` === name)
+          const table = tables.find((candidate) => candidate.name === name || `public.${candidate.name}` === name)
           if (table === undefined) {
             throw new ConfigError(`table ${name} does not exist in ${database}. Available tables: ${names}`)
           }

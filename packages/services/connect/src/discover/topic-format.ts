@@ -49,7 +49,7 @@ async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[
     const { offsets } = kafka.admin()
     const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
     const ranges = ends.map(({ partition, offset: to }) => {
-      const start = starts.find((one) => one.partition === partition)!.offset
+      const start = starts.find((candidate) => candidate.partition === partition)!.offset
       return { topic, partition, from: Math.max(start, to - SAMPLES), to }
     })
     const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> =>
@@ -104,7 +104,7 @@ async function converterFor(part: Part, records: readonly ConsumerRecord[], sour
   if (!present.every((record) => isUtf8(record[part]!))) return null
   const objects = present.map((record) => parseObject(record[part]!.toString()))
   if (objects.includes(null)) return { [`${part}.converter`]: STRING_CONVERTER }
-  const hasSchemas = objects.every((one) => Object.keys(one!).sort().join() === 'payload,schema')
+  const hasSchemas = objects.every((object) => Object.keys(object!).sort().join() === 'payload,schema')
   return { [`${part}.converter`]: JSON_CONVERTER, [`${part}.converter.schemas.enable`]: String(hasSchemas) }
 }
 
@@ -130,21 +130,21 @@ function keyFieldsOf(
   const value = values[0]!.value
   if (isFields(key)) return { keyFields: Object.keys(key), isKeyPrimitive: false }
   const isKey = (name: string): boolean =>
-    values.every(({ value: row }, at) => !isFields(row) || String(row[name]) === String(keys[at]!.value))
+    values.every(({ value: row }, index) => !isFields(row) || String(row[name]) === String(keys[index]!.value))
   return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyPrimitive: true }
 }
 
 /** A table's topic may still be empty, so derive the format from its source connector. */
 function formatFromSource(topic: string, connectors: readonly Props[]): TopicFormat | null {
   const source = connectors.find(
-    (one) =>
-      /debezium|^(Postgres|MySql|MariaDb)/.test(one['connector.class'] ?? '') &&
-      topic.startsWith(`${one['topic.prefix']}.`),
+    (connector) =>
+      /debezium|^(Postgres|MySql|MariaDb)/.test(connector['connector.class'] ?? '') &&
+      topic.startsWith(`${connector['topic.prefix']}.`),
   )
   if (source?.['key.converter'] === undefined || source['value.converter'] === undefined) return null
   const settings = (part: Part): Props =>
     Object.fromEntries(Object.entries(source).filter(([name]) => name.startsWith(`${part}.converter`)))
-  const hasChanges = !Object.values(source).some((one) => one.endsWith('ExtractNewRecordState'))
+  const hasChanges = !Object.values(source).some((value) => value.endsWith('ExtractNewRecordState'))
   return { key: settings('key'), value: settings('value'), hasChanges, keyFields: 'primary key', isKeyPrimitive: false }
 }
 

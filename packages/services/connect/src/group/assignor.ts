@@ -49,7 +49,7 @@ function assignKind(
     loads.set(worker, load)
   }
   for (const unit of free.values()) {
-    const [worker] = [...loads].reduce((least, one) => (one[1] < least[1] ? one : least))
+    const [worker] = [...loads].reduce((least, load) => (load[1] < least[1] ? load : least))
     changes.get(worker)!.assigned.push(unit)
     loads.set(worker, loads.get(worker)! + 1)
   }

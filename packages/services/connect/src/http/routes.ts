@@ -195,7 +195,7 @@ const pluginRoutes: readonly Route[] = [
     run: ({ worker, path }) => {
       const type = findPlugin([...converters, ...transformations, ...predicates], path['plugin'])
       if (type !== undefined) {
-        return Object.entries(type.config).map(([name, key], at) => definitionOf([name, key, null], at))
+        return Object.entries(type.config).map(([name, key], index) => definitionOf([name, key, null], index))
       }
       const connector = worker.plugins.find(path['plugin']!)
       if (connector === null) throw new HttpError(404, `Unknown plugin ${path['plugin']}.`)

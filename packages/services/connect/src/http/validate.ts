@@ -69,7 +69,7 @@ export async function validateConnector(
     ...wrong.map((name): KeyDescription => [name, string('', { default: null }), null]),
     ...warningsOf(connector, given, props).filter(([name]) => !errors.has(name)),
   ]
-  const configs = [...known, ...others].map((described, at) => {
+  const configs = [...known, ...others].map((described, index) => {
     const [name, key] = described
     // A setting without a definition may be a password.
     const value = !names.has(name) ? null : props[name] === given[name] ? check(name, key, given).value : given[name]
@@ -79,7 +79,7 @@ export async function validateConnector(
         ? (given[name] ?? formatValue(value))
         : formatValue(value)
     return {
-      definition: definitionOf(described, at),
+      definition: definitionOf(described, index),
       value: {
         name,
         value: key.type === 'PASSWORD' && value != null ? HIDDEN : text && hidePasswords(text),
@@ -101,7 +101,7 @@ export function describedKeys(connector: Connector | null, props: Props): KeyDes
       return [name, key, isOwn ? null : (group ?? GROUPS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Common')]
     }),
   )
-  return [...new Map(all.map((one) => [one[0], one])).values()]
+  return [...new Map(all.map((entry) => [entry[0], entry])).values()]
 }
 
 function warningsOf(connector: Connector | null, given: Props, resolved: Props): KeyDescription[] {
@@ -131,10 +131,10 @@ async function errorsWithoutValues(
   const safe = await errorsFor(given).catch((): ConfigErrors => new Map())
   return new Map(
     Array.from(errors, ([wrong, messages]) => {
-      const section = [...known].find((one) => wrong.startsWith(`${one}.`)) ?? 'connector.class'
+      const section = [...known].find((prefix) => wrong.startsWith(`${prefix}.`)) ?? 'connector.class'
       const name = known.has(wrong) || Object.hasOwn(given, wrong) ? wrong : section
       const hidden = `Invalid configuration ${name}: ${HIDDEN_REASON}`
-      return [name, messages.map((one) => (safe.get(name)?.includes(one) ? one : hidden))]
+      return [name, messages.map((message) => (safe.get(name)?.includes(message) ? message : hidden))]
     }),
   )
 }

@@ -73,17 +73,24 @@ async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): 
   const partitions = await partitionsOf(source, topics, syncs, call)
   // The sizes need DESCRIBE on the cluster, which MirrorMaker may not have.
   const directories = await admin.cluster.logDirectories(undefined, call).catch((): LogDirectory[] => [])
-  const sizes = new Map(directories.flatMap(({ replicas }) => replicas.map((one) => [keyOf(one), one.bytes])))
-  const recordBytes = (one: Partition): number => (sizes.get(keyOf(one)) ?? 0) / Math.max(one.end - one.start, 1)
-  const growth = new Map(partitions.map((one) => [keyOf(one), one.rate * recordBytes(one)]))
+  const sizes = new Map(
+    directories.flatMap(({ replicas }) => replicas.map((replica) => [keyOf(replica), replica.bytes])),
+  )
+  const recordBytes = (partition: Partition): number =>
+    (sizes.get(keyOf(partition)) ?? 0) / Math.max(partition.end - partition.start, 1)
+  const growth = new Map(partitions.map((partition) => [keyOf(partition), partition.rate * recordBytes(partition)]))
   const disks = directories.map(
-    ({ usableBytes, replicas }) => (usableBytes ?? Infinity) / sum(replicas.map((one) => growth.get(keyOf(one)) ?? 0)),
+    ({ usableBytes, replicas }) =>
+      (usableBytes ?? Infinity) / sum(replicas.map((replica) => growth.get(keyOf(replica)) ?? 0)),
   )
   const limits = await retentionOf(clusters, topics)
   const ages = await agesOf(source, partitions, call)
-  const retentions = partitions.flatMap((one) => {
-    const { ms, bytes } = limits.get(one.topic) ?? { ms: Infinity, bytes: Infinity }
-    return [ms - (ages.get(keyOf(one)) ?? 0), (bytes - lagOf(one) * recordBytes(one)) / growth.get(keyOf(one))!]
+  const retentions = partitions.flatMap((partition) => {
+    const { ms, bytes } = limits.get(partition.topic) ?? { ms: Infinity, bytes: Infinity }
+    return [
+      ms - (ages.get(keyOf(partition)) ?? 0),
+      (bytes - lagOf(partition) * recordBytes(partition)) / growth.get(keyOf(partition))!,
+    ]
   })
   return {
     flow: flow.name,
@@ -104,7 +111,7 @@ async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): 
 }
 
 const lagOf = ({ start, end, copied }: Partition): number => Math.max(end - Math.max(start, copied), 0)
-const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0)
+const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0)
 
 function earliest(times: readonly number[]): number | null {
   const finite = times.filter((ms) => Number.isFinite(ms))
@@ -121,7 +128,7 @@ async function partitionsOf(
   const { offsets } = source.admin()
   const now = clock.now()
   const at = async (position: 'start' | 'end' | number) =>
-    new Map((await offsets.list(topics, position, call)).map((one) => [keyOf(one), one]))
+    new Map((await offsets.list(topics, position, call)).map((result) => [keyOf(result), result]))
   const starts = await at('start')
   const recent = await at(Math.floor(now - RATE_WINDOW_MS))
   const ends = await at('end')
@@ -134,14 +141,14 @@ async function partitionsOf(
     return { topic, partition, start, end, copied: syncs.copiedTo({ topic, partition }) ?? 0, rate: count / windowMs }
   })
   await source.engine.refresh(topics)
-  await forEachConcurrently(partitions, CONCURRENT_LOG_CHECKS, async (one) => {
-    const stored = syncs.positionOf(one)
-    const log = logOf(source, one)
+  await forEachConcurrently(partitions, CONCURRENT_LOG_CHECKS, async (partition) => {
+    const stored = syncs.positionOf(partition)
+    const log = logOf(source, partition)
     if (stored !== null && log !== null) {
-      const { position } = await findResumption(source, stored, { ...one, log }, call.signal)
-      one.copied = Math.min(one.copied, position.offset)
-    } else if (one.copied > one.end) {
-      one.copied = one.start
+      const { position } = await findResumption(source, stored, { ...partition, log }, call.signal)
+      partition.copied = Math.min(partition.copied, position.offset)
+    } else if (partition.copied > partition.end) {
+      partition.copied = partition.start
     }
   })
   return partitions
@@ -162,7 +169,7 @@ async function retentionOf(
   )
   return new Map(
     succeeded.map(({ name, entries }) => {
-      const valueOf = (key: string): string => entries.find((one) => one.name === key)?.value ?? '-1'
+      const valueOf = (key: string): string => entries.find((entry) => entry.name === key)?.value ?? '-1'
       const limit = (key: string): number =>
         valueOf('cleanup.policy').includes('delete') && Number(valueOf(key)) >= 0 ? Number(valueOf(key)) : Infinity
       return [name, { ms: limit('retention.ms'), bytes: limit('retention.bytes') }]
@@ -178,8 +185,8 @@ async function agesOf(
 ): Promise<Map<string, number>> {
   const ages = new Map<string, number>()
   const ranges = partitions
-    .filter((one) => lagOf(one) > 0)
-    .map((one) => ({ ...one, from: one.end - lagOf(one), to: one.end }))
+    .filter((partition) => lagOf(partition) > 0)
+    .map((partition) => ({ ...partition, from: partition.end - lagOf(partition), to: partition.end }))
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(cappedTimeout(call.totalTimeoutMs))])
   // Each range extends to the log end, because its first offsets may be compacted away or be transaction markers.
   for (const range of ranges) {

@@ -156,7 +156,7 @@ export function withoutSecrets(props: Props): Props {
  * so write access to the config topic exposes neither passwords nor local files.
  */
 export function withSecrets(flow: Flow, stored: Props): Props {
-  if (!CONNECTORS.some((one) => one.class === stored['connector.class'])) {
+  if (!CONNECTORS.some((connector) => connector.class === stored['connector.class'])) {
     throw new ConfigError('MirrorMaker runs only its own three connectors')
   }
   const isLocal = (name: string): boolean => isSecret(name) || ADDRESS.test(name)

@@ -49,15 +49,15 @@ export async function startMirrorMaker(
   const targets = await Promise.all(flows.map((flow) => withLoginGrants('trusted', () => validateFlow(flow))))
   const stopping = new AbortController()
   const { signal } = stopping
-  const running = flows.map((flow, at) => new RunningFlow(flow, targets[at]!, logger, signal))
-  const watch = async (one: RunningFlow): Promise<void> => {
-    while (!signal.aborted && one.flow.isEnabled) {
-      const isWaiting = one.problem !== null
-      if (isWaiting) await logBacklog(one.flow, logger, signal)
+  const running = flows.map((flow, index) => new RunningFlow(flow, targets[index]!, logger, signal))
+  const watch = async (flow: RunningFlow): Promise<void> => {
+    while (!signal.aborted && flow.flow.isEnabled) {
+      const isWaiting = flow.problem !== null
+      if (isWaiting) await logBacklog(flow.flow, logger, signal)
       await sleep(clock, isWaiting ? BACKLOG_INTERVAL_MS : POLL_INTERVAL_MS, signal)
     }
   }
-  const done = Promise.all(running.flatMap((one) => [one.done, watch(one)]))
+  const done = Promise.all(running.flatMap((flow) => [flow.done, watch(flow)]))
   const stop = async (): Promise<void> => {
     stopping.abort()
     await done

@@ -50,7 +50,7 @@ export const cast: readonly TransformationType[] = keyValueTransformations(
       }),
       value: (fields, schema) => {
         const changed = [...casts].flatMap(([name, type]) => {
-          const field = schema?.fields?.find((one) => one.name === name)
+          const field = schema?.fields?.find((candidate) => candidate.name === name)
           if (schema !== null && field === undefined) return []
           return [[name, valueAs(fields[name] ?? null, type, field?.schema ?? null)]]
         })

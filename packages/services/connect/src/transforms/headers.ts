@@ -57,10 +57,10 @@ function headerFromPart(variant: string, part: 'key' | 'value'): TransformationT
       const { schema, value } = (record as ConnectRecord)[part]
       const fields =
         schema === null ? fieldsOf(value, 'HeaderFrom') : structFields(schema, value, 'HeaderFrom', defaults)
-      const added = names.map((name, at) => {
+      const added = names.map((name, index) => {
         const field = schema === null ? null : fieldOf(schema, name)
         if (field === undefined) throw new DataError(`Field does not exist: ${name}`)
-        return { key: headers[at]!, data: { schema: field?.schema ?? null, value: fields[name] ?? null } }
+        return { key: headers[index]!, data: { schema: field?.schema ?? null, value: fields[name] ?? null } }
       })
       if (operation === 'copy') return { ...record, headers: [...record.headers, ...added] }
       const left = Object.fromEntries(Object.entries(fields).filter(([name]) => isRetained(name)))

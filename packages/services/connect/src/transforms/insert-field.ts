@@ -37,7 +37,7 @@ interface Insertion {
 
 export const insertField: readonly TransformationType[] = keyValueTransformations('InsertField', config, (values) => {
   const insertions = insertionsOf(values)
-  const added = insertions.map((one) => one.field)
+  const added = insertions.map((insertion) => insertion.field)
   return changeFields({
     name: 'InsertField',
     useDefaults: values[USE_DEFAULTS],

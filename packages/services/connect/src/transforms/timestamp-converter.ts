@@ -70,7 +70,9 @@ export const timestampConverter: readonly TransformationType[] = keyValueTransfo
       useDefaults: values[USE_DEFAULTS],
       schema: ({ fields = [], ...schema }) => ({
         ...schema,
-        fields: fields.map((one) => (one.name === field ? { name: field, schema: schemaOf(one.schema) } : one)),
+        fields: fields.map((candidate) =>
+          candidate.name === field ? { name: field, schema: schemaOf(candidate.schema) } : candidate,
+        ),
       }),
       value: (fields, schema) => {
         const isKnown = schema === null || schema.fields?.some(({ name }) => name === field) === true

@@ -77,7 +77,7 @@ export function allowedPath(path: string): string {
   if (
     real !== null &&
     paths
-      .filter((one) => one !== '')
+      .filter((path) => path !== '')
       .map(resolveRealPath)
       .some(isInside)
   ) {
@@ -132,7 +132,12 @@ function checkConnect({ addresses }: Scope, args: readonly unknown[]): void {
   // The resolver would stop reading at a NUL.
   const hasName = (allowed: string): boolean =>
     allowed.startsWith('*') ? name.endsWith(allowed.slice(1)) && !name.includes('\0') : name === allowed
-  if (addresses?.some((one) => hasName(one.host) && (one.port === null || one.port === Number(port))) !== false) return
+  if (
+    addresses?.some((address) => hasName(address.host) && (address.port === null || address.port === Number(port))) !==
+    false
+  ) {
+    return
+  }
   const shown = `${name}:${Number(port)}`
   throw new ConfigError(`connectors may not reach ${shown}: it is not in ${ADDRESSES_CONFIG} in the worker's settings`)
 }

@@ -24,7 +24,7 @@ export function checkWorkerConfig(host: WorkerContext): readonly string[] {
   const isCopy = ([name, value]: [string, string]): boolean =>
     workerProps[/^(?:producer|consumer|admin)\.((?:ssl|sasl)\..*)$/.exec(name)?.[1] ?? ''] === value
   const props: Props = {
-    ...Object.fromEntries(Object.entries(workerProps).filter((one) => !isCopy(one))),
+    ...Object.fromEntries(Object.entries(workerProps).filter((entry) => !isCopy(entry))),
     ...Object.fromEntries(CONVERTERS.map((name) => [name, worker[name]])),
   }
   const own = { group: null, config: workerConfig, otherSettings: otherWorkerSettings }

@@ -41,7 +41,7 @@ const ASSIGNORS: ReadonlyMap<string, string> = new Map(
 const assignors = list('The assignors for the `classic` protocol.', {
   ...unset,
   check: (names: readonly string[]) =>
-    names.every((one) => ASSIGNORS.has(one)) ? null : `Valid assignors: ${[...ASSIGNORS.keys()].join(', ')}`,
+    names.every((name) => ASSIGNORS.has(name)) ? null : `Valid assignors: ${[...ASSIGNORS.keys()].join(', ')}`,
 })
 
 /** Setting any of these gives the task its own connections. */
@@ -88,7 +88,7 @@ export const consumerConfig: Readonly<Record<string, ClientKey>> = {
   'partition.assignment.strategy': {
     ...assignors,
     option: 'partitionAssignors',
-    read: (text) => assignors.read(text)!.map((one) => ASSIGNORS.get(one)),
+    read: (text) => assignors.read(text)!.map((name) => ASSIGNORS.get(name)),
   },
   'auto.offset.reset': choice(
     'autoOffsetReset',

@@ -14,7 +14,7 @@ type Classes = Readonly<Partial<Record<Stage, string>>>
 
 /** Lets the converters execute the action DLQ of a data contract. */
 export function sendRuleDeadLetters({ key, value }: Converters, clients: TaskClients): void {
-  for (const converter of [key, value].filter((one) => 'sendDeadLetter' in one)) {
+  for (const converter of [key, value].filter((candidate) => 'sendDeadLetter' in candidate)) {
     converter.sendDeadLetter = async ({ topic, ...letter }) => {
       const producer = clients.producer()
       try {

@@ -39,7 +39,9 @@ export class Loggers {
       }
       levels.add(name)
     }
-    const changed = this.names.filter((one) => name === 'root' || one === name || one.startsWith(`${name}.`))
+    const changed = this.names.filter(
+      (candidate) => name === 'root' || candidate === name || candidate.startsWith(`${name}.`),
+    )
     for (const one of changed) {
       levels.set(one, level)
       this.#changedAt.set(one, this.#clock.now())

@@ -73,9 +73,9 @@ export class OffsetStore {
   }
 
   offsetsOf(connector: string): SourceOffset[] {
-    const own = [...this.#offsets.values()].filter((one) => one.connector === connector && one.offset !== null)
+    const own = [...this.#offsets.values()].filter((offset) => offset.connector === connector && offset.offset !== null)
     const all = [...(this.#shared?.offsetsOf(connector) ?? []), ...own]
-    return [...new Map(all.map((one) => [canonicalJson(one.partition), one])).values()]
+    return [...new Map(all.map((offset) => [canonicalJson(offset.partition), offset])).values()]
   }
 
   /** The records that store these offsets. */
@@ -112,8 +112,8 @@ export class OffsetStore {
 
 /** A canonical serialization that is independent of field order. */
 function canonicalJson(value: unknown): string {
-  return JSON.stringify(value, (_key, one: unknown) => {
-    if (typeof one === 'bigint') return String(one)
-    return isFields(one) ? Object.fromEntries(Object.entries(one).sort(([a], [b]) => (a < b ? -1 : 1))) : one
+  return JSON.stringify(value, (_key, item: unknown) => {
+    if (typeof item === 'bigint') return String(item)
+    return isFields(item) ? Object.fromEntries(Object.entries(item).sort(([a], [b]) => (a < b ? -1 : 1))) : item
   })
 }

@@ -14,14 +14,14 @@ export class Plugins {
 
   /** Finds a connector by class or alias. As in Apache Kafka, the package and the `Connector` suffix are optional. */
   find(name: string): Connector | null {
-    return this.connectors.find((one) => namesOf(one).includes(name)) ?? null
+    return this.connectors.find((connector) => namesOf(connector).includes(name)) ?? null
   }
 
   /** Like `find`, but throws a ConfigError if there is no match. */
   connector(name: string): Connector {
     const found = this.find(name)
     if (found !== null) return found
-    const known = [...new Set(this.connectors.map((one) => shortName(one.class)))].sort()
+    const known = [...new Set(this.connectors.map((connector) => shortName(connector.class)))].sort()
     throw new ConfigError(
       `Failed to find any class that implements Connector and which name matches ${name}, available connectors are: ${known.join(', ')}`,
     )
@@ -29,5 +29,5 @@ export class Plugins {
 }
 
 function namesOf({ class: name, aliases = [] }: Connector): string[] {
-  return [name, ...aliases].flatMap((one) => [one, shortName(one), shortName(one).replace(/Connector$/, '')])
+  return [name, ...aliases].flatMap((alias) => [alias, shortName(alias), shortName(alias).replace(/Connector$/, '')])
 }

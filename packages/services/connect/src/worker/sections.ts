@@ -107,7 +107,7 @@ function section(group: string, prefix: string, plugin: Plugin | undefined, own:
   return {
     group,
     config: Object.fromEntries(keys.map(([name, key]) => [prefix + name, key])),
-    otherSettings: others.map((one) => ({ ...one, names: one.names.map((name) => prefix + name) })),
+    otherSettings: others.map((setting) => ({ ...setting, names: setting.names.map((name) => prefix + name) })),
   }
 }
 
@@ -124,13 +124,13 @@ export function checkSections(sections: readonly Section[], props: Props): Setti
 
 /** The warning for a setting of a section that does not exist. */
 function unusedSettingWarning(name: string, props: Props): string | null {
-  const converter = CONVERTERS.find((one) => name.startsWith(`${one}.`) && props[one] === undefined)
+  const converter = CONVERTERS.find((candidate) => name.startsWith(`${candidate}.`) && props[candidate] === undefined)
   if (converter !== undefined) {
     return `The setting ${name} has no effect, because ${converter} is not set in the same configuration.`
   }
   const [, start, step] = /^(transforms|predicates|topic\.creation(?!\.default\.))\.([^.]+)\./.exec(name) ?? []
   if (start === undefined) return null
   const setting = start === 'topic.creation' ? 'topic.creation.groups' : start
-  if (parseAliases(props, setting).some((one) => name.startsWith(`${start}.${one}.`))) return null
+  if (parseAliases(props, setting).some((alias) => name.startsWith(`${start}.${alias}.`))) return null
   return `The setting ${name} has no effect, because the list ${setting} does not contain ${step}.`
 }

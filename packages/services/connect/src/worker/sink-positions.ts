@@ -45,20 +45,22 @@ export class SinkPositions {
    * the result without awaiting anything in between. The leader epoch lets the next owner detect a truncation.
    */
   committable(offsets: readonly TopicOffset[], consumer: Consumer): (TopicOffset & { leaderEpoch: number })[] {
-    return offsets.flatMap((one) => {
-      const delivered = this.#delivered.get(keyOf(one))
-      const current = consumer.logPosition(one)
+    return offsets.flatMap((offset) => {
+      const delivered = this.#delivered.get(keyOf(offset))
+      const current = consumer.logPosition(offset)
       if (delivered === undefined || current === null) return []
-      if (!continues({ ...delivered, offset: one.offset }, current)) return []
-      return { ...one, leaderEpoch: one.offset === delivered.offset ? delivered.leaderEpoch! : -1 }
+      if (!continues({ ...delivered, offset: offset.offset }, current)) return []
+      return { ...offset, leaderEpoch: offset.offset === delivered.offset ? delivered.leaderEpoch! : -1 }
     })
   }
 
   /** Returns the partitions whose topic was deleted or recreated since their last batch. */
   async findDeleted(partitions: readonly TopicPartition[], { engine }: Kafka): Promise<TopicPartition[]> {
-    const active = partitions.filter((one) => this.#delivered.has(keyOf(one)))
+    const active = partitions.filter((partition) => this.#delivered.has(keyOf(partition)))
     if (active.length > 0) await engine.refresh(active.map(({ topic }) => topic))
-    return active.filter((one) => engine.metadata.topic(one.topic)?.id !== this.#delivered.get(keyOf(one))?.topicId)
+    return active.filter(
+      (partition) => engine.metadata.topic(partition.topic)?.id !== this.#delivered.get(keyOf(partition))?.topicId,
+    )
   }
 }
 

@@ -303,7 +303,7 @@ class WorkerSinkTask {
     names: readonly string[],
   ): Converted {
     const { topic, partition, offset, timestamp } = original
-    const headers = names.map((key, at) => ({ key, data: parts[2 + at]! }))
+    const headers = names.map((key, index) => ({ key, data: parts[2 + index]! }))
     const read: ConnectRecord = { topic, partition, offset, timestamp, headers, key: parts[0]!, value: parts[1]! }
     return runStage('TRANSFORMATION', () => {
       const changed = this.#transform(read)

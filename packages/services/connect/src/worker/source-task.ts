@@ -81,7 +81,7 @@ class WorkerSourceTask {
     this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
     const { key, value, header } = this.#converters
     this.#isPassThrough =
-      this.#config.transforms.length === 0 && [key, value, header].every((one) => one === bytesConverter)
+      this.#config.transforms.length === 0 && [key, value, header].every((converter) => converter === bytesConverter)
     const transactionalId = transactionalIdOf(host, task.connector, task.task)
     this.#isExactlyOnce = transactionalId !== null
     this.#producer = clients.producer(transactionalId === null ? {} : { transactionalId })
@@ -153,9 +153,9 @@ class WorkerSourceTask {
       if (!this.#preparedTopics.has(topic)) await this.#prepareTopic(topic)
     }
     // Only the last offset of each source partition matters.
-    const latest = records.filter(({ source }, at) => source !== records[at + 1]?.source)
+    const latest = records.filter(({ source }, index) => source !== records[index + 1]?.source)
     const offsets = latest.map(({ source, offset }) => ({ partition: source, offset }))
-    const waiting = (records as readonly SourceRecord[]).filter((one) => one.acknowledge !== undefined)
+    const waiting = (records as readonly SourceRecord[]).filter((record) => record.acknowledge !== undefined)
     const acknowledge = (): void => {
       for (const one of waiting) one.acknowledge!()
     }
@@ -163,7 +163,7 @@ class WorkerSourceTask {
       await this.#sendInTransaction(batches, offsets)
       acknowledge()
     } else {
-      const stored = Promise.all(batches.map((one) => this.#sendOne(one, waiting.length > 0)))
+      const stored = Promise.all(batches.map((batch) => this.#sendOne(batch, waiting.length > 0)))
       await this.#committer.add(stored, offsets, weight, MAX_IN_FLIGHT, acknowledge)
     }
   }
@@ -199,7 +199,7 @@ class WorkerSourceTask {
 
   /** The records and their offsets become visible together. */
   async #sendInTransaction(batches: readonly OutgoingBatch[], offsets: readonly SourceOffset[]): Promise<void> {
-    const last = new Map(offsets.map((one) => [JSON.stringify(one.partition), one]))
+    const last = new Map(offsets.map((offset) => [JSON.stringify(offset.partition), offset]))
     const written = this.#host.offsets.records(this.#task.connector, [...last.values()])
     const all: OutgoingBatch[] = [
       ...batches,
@@ -267,7 +267,7 @@ class WorkerSourceTask {
 function recordOfRaw(topic: string, { partition, timestamp, key, value, headers }: RawRecord): ConnectRecord {
   const data = (bytes: Buffer | null): Data => ({ schema: BYTES, value: bytes })
   const all = Object.entries(headers).flatMap(([name, values]) =>
-    [values].flat().map((one) => ({ key: name, data: data(one) })),
+    [values].flat().map((headerValue) => ({ key: name, data: data(headerValue) })),
   )
   return { topic, partition, timestamp, key: data(key), value: data(value), headers: all }
 }

@@ -62,10 +62,11 @@ export const topicGroup: Plugin = {
 /** `groups` are the names in `topic.creation.groups`. Throws a ConfigError. */
 export function newTopicOf(name: string, groups: readonly string[], props: Props): NewTopic {
   const settingsOf = (group: string): Props => withPrefix(props, `topic.creation.${group}.`)
-  const matches = (sources: readonly string[]): boolean => sources.some((one) => Pattern.ofConfig(one).matches(name))
-  const group = groups.find((one) => {
-    const { include, exclude } = readConfig(groupConfig, settingsOf(one))
-    return one !== 'default' && matches(include) && !matches(exclude)
+  const matches = (sources: readonly string[]): boolean =>
+    sources.some((source) => Pattern.ofConfig(source).matches(name))
+  const group = groups.find((candidate) => {
+    const { include, exclude } = readConfig(groupConfig, settingsOf(candidate))
+    return candidate !== 'default' && matches(include) && !matches(exclude)
   })
   const own = settingsOf(group ?? 'default')
   const size = readConfig(sizes, { ...settingsOf('default'), ...own })

@@ -7,11 +7,11 @@ export function Highlighted({ text, language }: { readonly text: string; readonl
   return useMemo(
     () => (
       <>
-        {tokenize(text, language ?? detectLanguage(text)).map((token, at) =>
+        {tokenize(text, language ?? detectLanguage(text)).map((token, index) =>
           token.kind === null ? (
             token.text
           ) : (
-            <span key={at} class={`syntax-${token.kind}`}>
+            <span key={index} class={`syntax-${token.kind}`}>
               {token.text}
             </span>
           ),

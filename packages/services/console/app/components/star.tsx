@@ -13,7 +13,7 @@ export function isStarred(name: string): boolean {
 export function Star({ name }: { readonly name: string }): VNode {
   const isOn = isStarred(name)
   const change = (): void => {
-    const others = starred.value.split(' ').filter((one) => one !== name && one !== '')
+    const others = starred.value.split(' ').filter((starredName) => starredName !== name && starredName !== '')
     starred.value = (isOn ? others : [...others, name]).join(' ')
   }
   return (

@@ -51,11 +51,11 @@ export function Table<T>(props: TableProps<T>): VNode {
         class={rows === null ? 'loading' : isLong ? '' : 'whole'}
         style={isLong ? stickyStyle(from, to, rowPx) : {}}
       >
-        {rows === null && Array.from({ length: LOADING_ROWS }, (_, at) => <Loading key={at} columns={columns} />)}
-        {sorted.slice(from, to).map((row, at) => (
+        {rows === null && Array.from({ length: LOADING_ROWS }, (_, index) => <Loading key={index} columns={columns} />)}
+        {sorted.slice(from, to).map((row, index) => (
           <tr
-            key={reusesRows ? slotOf(from + at) : keyOf(row)}
-            aria-rowindex={from + at + 2}
+            key={reusesRows ? slotOf(from + index) : keyOf(row)}
+            aria-rowindex={from + index + 2}
             aria-current={current !== undefined && keyOf(row) === current ? 'true' : undefined}
           >
             {columns.map(({ id, kind: classes = '', cell }) => (

@@ -12,9 +12,9 @@ export function TopicLinks({
   return (
     <span>
       {verb}{' '}
-      {topics.map((topic, at) => (
+      {topics.map((topic, index) => (
         <span key={topic}>
-          {at > 0 && ', '}
+          {index > 0 && ', '}
           <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
             {topic}
           </a>

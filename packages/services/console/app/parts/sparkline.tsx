@@ -11,10 +11,10 @@ interface SparklineProps {
 export function Sparkline({ values, width, height }: SparklineProps): VNode {
   const maxValue = Math.max(...values.map((value) => value ?? 0))
   const step = width / values.length
-  const bar = (value: number | null, at: number): string => {
+  const bar = (value: number | null, index: number): string => {
     if (value === null) return ''
     const top = maxValue === 0 ? 1 : Math.max(1, Math.round((value / maxValue) * height))
-    return `M${at * step} ${height}v-${top}h${step - 1}V${height}z`
+    return `M${index * step} ${height}v-${top}h${step - 1}V${height}z`
   }
   return (
     <svg class="spark" width={width} height={height} viewBox={`0 0 ${width} ${height}`} aria-hidden="true">
@@ -28,8 +28,8 @@ export function Sparkline({ values, width, height }: SparklineProps): VNode {
 /** Downsamples to `buckets` values by merging neighbours. */
 export function downsample(values: TimeSeries, buckets: number): TimeSeries {
   const size = values.length / buckets
-  return Array.from({ length: buckets }, (_, at) => {
-    const samples = values.slice(at * size, (at + 1) * size).filter((value) => value !== null)
+  return Array.from({ length: buckets }, (_, index) => {
+    const samples = values.slice(index * size, (index + 1) * size).filter((value) => value !== null)
     return samples.length === 0 ? null : samples.reduce((total, value) => total + value, 0) / samples.length
   })
 }

@@ -146,8 +146,8 @@ const directoryColumns: readonly Column<DirectoryRow>[] = [
       </>
     ),
   },
-  { id: 'replicas', head: 'Replicas', kind: 'n wide', cell: (one) => count(one.error === null ? one.replicas : null) },
-  { id: 'stored', head: 'Size', kind: 'n', cell: (one) => <Size of={one.error === null ? one.bytes : null} /> },
+  { id: 'replicas', head: 'Replicas', kind: 'n wide', cell: (dir) => count(dir.error === null ? dir.replicas : null) },
+  { id: 'stored', head: 'Size', kind: 'n', cell: (dir) => <Size of={dir.error === null ? dir.bytes : null} /> },
   { id: 'free', head: 'Disk free', kind: 'n wide', cell: ({ freeBytes }) => <Size of={freeBytes} /> },
   { id: 'used', head: 'Disk used', kind: 'n wide', cell: ({ disk }) => percent(disk) },
 ]

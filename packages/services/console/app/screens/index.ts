@@ -161,7 +161,9 @@ export function screenAt(pathname: string): { screen: Screen; name: string } | n
   const parts = pathname.split('/')
   for (const screen of screens) {
     const pattern = screen.path.split('/')
-    const isMatch = pattern.length === parts.length && pattern.every((one, at) => one === '{name}' || one === parts[at])
+    const isMatch =
+      pattern.length === parts.length &&
+      pattern.every((segment, index) => segment === '{name}' || segment === parts[index])
     if (!isMatch) continue
     try {
       const name = decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '')

@@ -42,7 +42,7 @@ const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
     id: 'contact',
     head: 'Last contact',
     kind: 'n soft wide',
-    cell: (one) => <Ago time={one.lastContactMs} now={now} />,
+    cell: (mirror) => <Ago time={mirror.lastContactMs} now={now} />,
   },
 ]
 
@@ -82,7 +82,7 @@ function NoMirrors(): VNode {
 
 function Mirror({ mirror, now }: { readonly mirror: MirrorRow; readonly now: number }): VNode {
   const { name, from, state, lag, lagMs, lastContactMs, partitions } = mirror
-  const weight = (one: MirrorPartitionRow): number => ['waiting', 'failed'].indexOf(one.state)
+  const weight = (row: MirrorPartitionRow): number => ['waiting', 'failed'].indexOf(row.state)
   return (
     <section id={name} aria-label={`Mirror ${name}`}>
       <h2>{name}</h2>
@@ -124,8 +124,8 @@ const MAX_NOTES = 20
 
 /** Many partitions often have the same reason, so each reason appears once. */
 function Notes({ mirror: { problems, warnings, waitingFor, partitions } }: { readonly mirror: MirrorRow }): VNode {
-  const reasons = partitions.flatMap((one) =>
-    [one.reason, one.gap].flatMap((text) => (text === null ? [] : { one, text })),
+  const reasons = partitions.flatMap((partition) =>
+    [partition.reason, partition.gap].flatMap((text) => (text === null ? [] : { one: partition, text })),
   )
   const ofPartitions = Array.from(
     Map.groupBy(reasons, ({ text }) => text),

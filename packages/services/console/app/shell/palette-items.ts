@@ -104,7 +104,7 @@ const PREFIXES: Readonly<Record<string, readonly string[]>> = {
 
 /** `recent` contains the URLs of recent selections, newest first. */
 export function addRecent(recent: readonly string[], href: string): readonly string[] {
-  return [href, ...recent.filter((one) => one !== href)].slice(0, MAX_RECENT)
+  return [href, ...recent.filter((previous) => previous !== href)].slice(0, MAX_RECENT)
 }
 
 /**

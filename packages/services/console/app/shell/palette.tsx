@@ -77,10 +77,10 @@ function useItems(): { readonly items: readonly PaletteItem[]; readonly hasNames
   const loaded = useSignal(SOURCES.map((): readonly PaletteItem[] | null => null))
   useLayoutEffect(() => {
     const topics = call<TopicList>('/api/topics').then((list) => list.topics)
-    const add = async (at: number): Promise<void> => {
+    const add = async (index: number): Promise<void> => {
       // Many clusters have no registry or no Connect, and a user may not be allowed to see everything.
-      const items = await SOURCES[at]!(topics).catch(() => [])
-      loaded.value = loaded.value.with(at, items)
+      const items = await SOURCES[index]!(topics).catch(() => [])
+      loaded.value = loaded.value.with(index, items)
     }
     for (const at of SOURCES.keys()) void add(at)
   }, [])
@@ -88,7 +88,7 @@ function useItems(): { readonly items: readonly PaletteItem[]; readonly hasNames
     const pages = screens.filter(({ path, needsQuery }) => !path.includes('{') && needsQuery !== true).map(pageItem)
     const [topics, groups] = loaded.value
     return {
-      items: [...pages, KEYS, ...loaded.value.flatMap((one) => one ?? [])],
+      items: [...pages, KEYS, ...loaded.value.flatMap((items) => items ?? [])],
       hasNames: topics !== null && groups !== null,
     }
   }, [loaded.value])
@@ -209,8 +209,14 @@ function Matches({ found, selected, recent, open }: MatchesProps): VNode {
   }, [selected])
   return (
     <ul ref={list} id="goals" role="listbox" aria-label="Results">
-      {found.map((item, at) => (
-        <li key={item.href} id={`goal-${at}`} role="option" aria-selected={at === selected} onClick={() => open(item)}>
+      {found.map((item, index) => (
+        <li
+          key={item.href}
+          id={`goal-${index}`}
+          role="option"
+          aria-selected={index === selected}
+          onClick={() => open(item)}
+        >
           <span>{item.name}</span>
           <span class="dim end">
             {recent.includes(item.href) && 'recent · '}

@@ -30,8 +30,8 @@ export function explainDecision(
   const direct = decide(index, request)
   if (direct.isAllowed || resource !== 'topic' || (operation !== 'create' && operation !== 'delete')) return direct
   // Like `authorizeOnClusterOrTopics` in a broker: the cluster's grant overrides a denial, but stops at control topics.
-  const onCluster = (one: Acl['operation']): Verdict =>
-    decide(index, { ...request, operation: one, resource: 'cluster', name: CLUSTER_NAME })
+  const onCluster = (operation: Acl['operation']): Verdict =>
+    decide(index, { ...request, operation, resource: 'cluster', name: CLUSTER_NAME })
   const inherited = onCluster(operation)
   if (!inherited.isAllowed) return direct
   const control = settings?.controlResources ?? null

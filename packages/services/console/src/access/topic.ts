@@ -23,7 +23,7 @@ export function topicAccess(
   const clusterRules = acls.filter(({ resource }) => resource === 'cluster')
   const named = [...byUser.keys()].filter((principal) => principal !== EVERYBODY).sort()
   const users = [...new Set([...(settings?.superUsers ?? []), ...named, EVERYBODY])].flatMap((principal) => {
-    const own = [...new Set([principal, EVERYBODY])].flatMap((one) => byUser.get(one) ?? [])
+    const own = [...new Set([principal, EVERYBODY])].flatMap((user) => byUser.get(user) ?? [])
     // Any ACL on the topic, even for another user, disables `allow.everyone.if.no.acl.found`.
     const relevant = [...own, ...rules.slice(0, 1), ...clusterRules]
     const from = (host: string): UserAccess => {
@@ -41,7 +41,7 @@ export function topicAccess(
     }
     const anyHostAccess = from('*')
     const hostAccess = [...new Set(own.map(({ host }) => host))].sort().map(from)
-    return [...hostAccess.filter((one) => decisionsKey(one) !== decisionsKey(anyHostAccess)), anyHostAccess]
+    return [...hostAccess.filter((access) => decisionsKey(access) !== decisionsKey(anyHostAccess)), anyHostAccess]
   })
   return { rules, users, knowsSuperUsers }
 }

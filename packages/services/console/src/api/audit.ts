@@ -26,7 +26,7 @@ export const auditRoutes: readonly Route[] = [
         await ownAudit(brokers, cluster.clusterId),
         signal,
       )
-      const entries = newestPerPrincipal(known.flatMap((one) => one.entries))
+      const entries = newestPerPrincipal(known.flatMap((state) => state.entries))
       return { time: clock.now(), entries, topic: brokers.self.auditTopic, silent }
     },
   },

@@ -74,8 +74,8 @@ async function ownCharts({ self: { id, history } }: AllBrokers, clusterId: strin
 }
 
 function aggregate(all: readonly TimeSeries[], isHighest: boolean): TimeSeries {
-  return Array.from({ length: BUCKETS }, (_, at) => {
-    const values = all.flatMap((one) => one[at] ?? [])
+  return Array.from({ length: BUCKETS }, (_, index) => {
+    const values = all.flatMap((series) => series[index] ?? [])
     return values.length === 0 ? null : isHighest ? Math.max(...values) : sum(values)
   })
 }

@@ -39,7 +39,9 @@ export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: All
 /** One row for all connections of a client from one address. */
 function clientRows(localState: readonly BrokerLocalState[], { groups }: ClusterSnapshot): ClientRow[] {
   const rows = new Map<string, ClientRow>()
-  const all = localState.flatMap(({ broker, connections }) => connections.map((one) => ({ ...one, broker })))
+  const all = localState.flatMap(({ broker, connections }) =>
+    connections.map((connection) => ({ ...connection, broker })),
+  )
   for (const { id, software, version, host, principal, since, writes, rates, broker } of all) {
     const key = JSON.stringify([id, software, version, host, principal])
     const row = rows.get(key)

@@ -108,12 +108,12 @@ function brokerRows({ cluster, unresponsiveBrokers, topics, storage }: ClusterSn
 function quorumState(quorum: Quorum, now: number): QuorumState {
   const { leaderId, leaderEpoch, voters, observers } = quorum
   const end = voters.find(({ nodeId }) => nodeId === leaderId)?.endOffset ?? 0
-  const node = (isVoter: boolean) => (one: Quorum['voters'][number]) => ({
-    id: one.nodeId,
+  const node = (isVoter: boolean) => (voter: Quorum['voters'][number]) => ({
+    id: voter.nodeId,
     isVoter,
-    missing: String(Math.max(0, end - one.endOffset)),
-    caughtUpMs: one.lastCaughtUp === null ? null : Math.max(0, now - one.lastCaughtUp),
-    isCaughtUp: isCaughtUp(quorum, one),
+    missing: String(Math.max(0, end - voter.endOffset)),
+    caughtUpMs: voter.lastCaughtUp === null ? null : Math.max(0, now - voter.lastCaughtUp),
+    isCaughtUp: isCaughtUp(quorum, voter),
   })
   return { leader: leaderId, epoch: leaderEpoch, nodes: [...voters.map(node(true)), ...observers.map(node(false))] }
 }

@@ -265,7 +265,7 @@ async function settings(call: Call): Promise<Settings> {
     return warning === null ? one : { ...one, warning }
   })
   // Settings without a fixed name.
-  const others = Object.keys(config).filter((name) => !described.some((one) => one.name === name))
+  const others = Object.keys(config).filter((name) => !described.some((setting) => setting.name === name))
   const all = [...described, ...others.map((name) => entry(name, null, null, isSecretName(name)))]
   return { entries: all.sort((a, b) => Number(b.origin === 'connector') - Number(a.origin === 'connector')) }
 }

@@ -82,7 +82,7 @@ async function flow(given: Call): Promise<Flow> {
   const { byGroup, producers } = inferProducers(
     groups,
     connect.sources,
-    localState?.known.flatMap((one) => one.connections) ?? [],
+    localState?.known.flatMap((state) => state.connections) ?? [],
   )
   const names = new Set([...snapshot.topics.values()].filter(isShown).map(({ info }) => info.name))
   const shown = (topics: Iterable<string>): string[] => [...new Set(topics)].filter((name) => names.has(name)).sort()
@@ -100,7 +100,7 @@ async function flow(given: Call): Promise<Flow> {
     })),
     // A client that writes only hidden topics, such as the schema registry, would have no edge.
     producers: producers
-      .map((one) => ({ ...one, writes: shown(one.writes) }))
+      .map((producer) => ({ ...producer, writes: shown(producer.writes) }))
       .filter(({ kind, writes }) => kind === 'connector' || writes.length > 0)
       .sort((a, b) => (a.id < b.id ? -1 : 1)),
     hasClients: localState !== undefined,

@@ -98,9 +98,9 @@ export const groupRoutes: readonly Route[] = [
       const other = fields.group
       const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, topics, { shift: 0 })))
       // A partition stays as it is if the other group has no committed offset in it.
-      const plan = own!.flatMap((one) => {
-        const found = theirs!.find(({ topic, partition }) => topic === one.topic && partition === one.partition)
-        return found === undefined || found.before === null ? [] : [{ ...one, offset: found.offset }]
+      const plan = own!.flatMap((current) => {
+        const found = theirs!.find(({ topic, partition }) => topic === current.topic && partition === current.partition)
+        return found === undefined || found.before === null ? [] : [{ ...current, offset: found.offset }]
       })
       if (plan.length > 0) return { offsets: plan.map(toPlannedPosition) }
       throw new ApiError(400, 'INVALID_REQUEST', `the group "${other}" has no committed offset in ${topics.join(', ')}`)
@@ -141,7 +141,7 @@ async function fetchShareState({ brokers, kafka, path, signal }: Call, snapshot:
       .configs.describe({ type: 'group', name: group }, { keys: [DEAD_LETTER_TOPIC_CONFIG], signal })
       .catch(nullIfUnavailable),
   ])
-  const inFlight = localState?.known.flatMap((one) => one.inFlight.filter((part) => part.group === group)) ?? null
+  const inFlight = localState?.known.flatMap((state) => state.inFlight.filter((part) => part.group === group)) ?? null
   // Only partition leaders know the in-flight records, so one unresponsive broker makes the counts incomplete.
   return {
     inFlight: localState?.silent.length === 0 ? inFlight : null,
@@ -200,15 +200,16 @@ function groupPage(
         ([topic, some]) => ({ topic, partitions: some.map(({ partition }) => partition).sort((a, b) => a - b) }),
       ),
     })),
-    parts: (lag ?? []).map((one) => ({
-      topic: one.topic,
-      partition: one.partition,
-      committed: one.committed === null ? null : String(one.committed),
-      end: String(one.end),
-      unread: String(one.lag),
-      lagMs: one.lagMs,
-      inFlight: share?.inFlight == null ? null : sum(deliveriesOf(share.inFlight, one).map(({ acquired }) => acquired)),
-      memberId: one.member?.memberId ?? null,
+    parts: (lag ?? []).map((partition) => ({
+      topic: partition.topic,
+      partition: partition.partition,
+      committed: partition.committed === null ? null : String(partition.committed),
+      end: String(partition.end),
+      unread: String(partition.lag),
+      lagMs: partition.lagMs,
+      inFlight:
+        share?.inFlight == null ? null : sum(deliveriesOf(share.inFlight, partition).map(({ acquired }) => acquired)),
+      memberId: partition.member?.memberId ?? null,
     })),
     deadLetters: share?.deadLetters ?? null,
     deliveries: share?.inFlight == null ? null : byCount(share.inFlight),

@@ -72,7 +72,7 @@ export const moveRoutes: readonly Route[] = [
       const { replicas } = call.kafka.admin()
       await call.reassigner.stop()
       // Other clients may have started reassignments too, and some may have completed by now.
-      const others = (await replicas.reassignments()).map((one) => ({ ...one, replicas: null }))
+      const others = (await replicas.reassignments()).map((reassignment) => ({ ...reassignment, replicas: null }))
       if (others.length > 0) await partial(replicas.reassign(others))
       return await completeChange(call, 'moves stopped', {})
     },
@@ -85,7 +85,9 @@ async function list({ kafka, reassigner, clock, signal }: Call): Promise<MoveLis
   const brokers = [...new Set(moving.flatMap(({ replicas: all }) => all))]
   const directories = brokers.length === 0 ? [] : await cluster.logDirectories(brokers).catch(() => [])
   const sizes = new Map(
-    directories.flatMap((one) => one.replicas.map((replica) => [`${one.brokerId} ${nameOf(replica)}`, replica.bytes])),
+    directories.flatMap((directory) =>
+      directory.replicas.map((replica) => [`${directory.brokerId} ${nameOf(replica)}`, replica.bytes]),
+    ),
   )
   return {
     time: clock.now(),
@@ -108,11 +110,13 @@ async function list({ kafka, reassigner, clock, signal }: Call): Promise<MoveLis
 async function start(call: Call): Promise<object> {
   const body = validateInput(NewMoves, call.body)
   const limit = body.megabytesPerSecond ?? 0
-  const placed = new Map((await placedPartitions(call.kafka.admin())).map((one) => [nameOf(one), one]))
-  const moves = body.moves.flatMap((one): Move[] => {
-    const partition = placed.get(nameOf(one))
+  const placed = new Map(
+    (await placedPartitions(call.kafka.admin())).map((partition) => [nameOf(partition), partition]),
+  )
+  const moves = body.moves.flatMap((move): Move[] => {
+    const partition = placed.get(nameOf(move))
     // The topic was deleted after the plan was made.
-    return partition === undefined ? [] : [{ ...partition, target: one.target }]
+    return partition === undefined ? [] : [{ ...partition, target: move.target }]
   })
   if (!call.reassigner.start(moves, limit <= 0 ? null : limit * 1_000_000)) {
     throw new ApiError(409, 'REASSIGNMENT_IN_PROGRESS', 'another plan is running; wait for it to finish, or stop it')

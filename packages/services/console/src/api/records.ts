@@ -137,8 +137,8 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
     engine: kafka.engine,
     leaders,
     search: (job: SearchJob) => thread.run({ ...job, ...masking, keyWindow }),
-    startOf: async (one: number) =>
-      (await admin.offsets.list({ topic, partition: one }, 'start', { signal }))[0]!.offset,
+    startOf: async (partition: number) =>
+      (await admin.offsets.list({ topic, partition }, 'start', { signal }))[0]!.offset,
     topic,
     filter,
     columns,

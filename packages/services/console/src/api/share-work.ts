@@ -5,9 +5,9 @@ import { sum } from '../watch/watcher.ts'
 
 /** The lag can be seconds older than `inFlight`, so this adds the in-flight records that it misses. */
 export function withRecordsInFlight(group: GroupState, inFlight: readonly InFlight[]): GroupState {
-  const lag = group.lag?.map((one) => {
-    const open = sum(deliveriesOf(inFlight, one).map(({ acquired, waiting }) => acquired + waiting))
-    return open <= one.lag ? one : { ...one, lag: open, end: one.end + open - one.lag }
+  const lag = group.lag?.map((partition) => {
+    const open = sum(deliveriesOf(inFlight, partition).map(({ acquired, waiting }) => acquired + waiting))
+    return open <= partition.lag ? partition : { ...partition, lag: open, end: partition.end + open - partition.lag }
   })
   return { ...group, lag: lag ?? null }
 }
@@ -26,11 +26,11 @@ export function byCount(inFlight: readonly InFlight[]): Deliveries[] {
   const all = inFlight.flatMap(({ deliveries }) => deliveries)
   const counts = [...new Set(all.map(({ deliveryCount }) => deliveryCount))].sort((a, b) => a - b)
   return counts.map((deliveryCount) => {
-    const some = all.filter((one) => one.deliveryCount === deliveryCount)
+    const some = all.filter((delivery) => delivery.deliveryCount === deliveryCount)
     return {
       deliveryCount,
-      acquired: sum(some.map((one) => one.acquired)),
-      waiting: sum(some.map((one) => one.waiting)),
+      acquired: sum(some.map((delivery) => delivery.acquired)),
+      waiting: sum(some.map((delivery) => delivery.waiting)),
     }
   })
 }

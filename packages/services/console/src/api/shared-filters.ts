@@ -55,7 +55,7 @@ export const sharedFilterRoutes: readonly Route[] = [
       checkFilter(added.filter, [])
       const store = await storeOf(call)
       const filters = await filtersOn(call, store)
-      if (filters.some((one) => one.name === name)) {
+      if (filters.some((filter) => filter.name === name)) {
         throw new ApiError(
           409,
           'ALREADY_EXISTS',
@@ -81,11 +81,11 @@ export const sharedFilterRoutes: readonly Route[] = [
       const store = await storeOf(call)
       const filters = await filtersOn(call, store)
       // Somebody else may have deleted it already.
-      if (filters.some((one) => one.name === name)) {
+      if (filters.some((filter) => filter.name === name)) {
         await storeCall(call, () => store.write(name, null))
         call.logger.log('info', 'console: shared filter deleted', { topic: call.path['topic'], name })
       }
-      return listOf(filters.filter((one) => one.name !== name))
+      return listOf(filters.filter((filter) => filter.name !== name))
     },
   },
 ]

@@ -94,7 +94,7 @@ async function page(call: Call): Promise<SqlPage> {
       name,
       kind,
       topic,
-      columns: columns.map((one) => one.name),
+      columns: columns.map((column) => column.name),
     })),
     queries: queries.map((query) => {
       const { id, queryString, error, problems, sourceKafkaTopics, sinkKafkaTopics, applicationId } = query
@@ -154,7 +154,9 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
   if (statements.slice(0, -1).some(({ type }) => type === 'select')) {
     throw new ApiError(400, 'INVALID_REQUEST', 'The page shows one result, so only the last statement can be a select')
   }
-  const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
+  const deleted = statements.flatMap((statement) =>
+    statement.type === 'drop' && statement.deletesTopic ? statement.name.text : [],
+  )
   if (deleted.length > 0 && !mayDelete) {
     throw new ApiError(409, 'DELETES_TOPIC', `This deletes the topic of ${deleted.join(' and ')} with all its records.`)
   }

@@ -155,7 +155,7 @@ async function topicPage(call: Call): Promise<TopicPage> {
   const { name } = topic.info
   const readers = [...snapshot.groups.values()].flatMap((group) => {
     if (!group.topics.includes(name)) return []
-    const known = group.lag?.filter((one) => one.topic === name) ?? []
+    const known = group.lag?.filter((partition) => partition.topic === name) ?? []
     return [groupRow({ ...group, topics: [name], lag: known.length === 0 ? null : known }, snapshot, watcher)]
   })
   return {

@@ -87,7 +87,7 @@ async function write(call: Call): Promise<WrittenRecords> {
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await existingTopic(call)
   const begin = clock.monotonic()
-  const plain = values.map(({ text }, at) => recordOf(body, text, at + 1, clock.now()))
+  const plain = values.map(({ text }, index) => recordOf(body, text, index + 1, clock.now()))
   const records = body.schemaId !== null ? await withSchema(call, body, plain, values) : plain
   const written = await producer.sendBatch(topic, records, { signal })
   const notStored = await markRedriven(call, body.failed)
@@ -145,7 +145,7 @@ function linesOf(text: string): ValueRequest[] {
   if (lines.length > MAX_RECORDS) {
     throw invalid(`The text has more than ${MAX_RECORDS} lines. Split it, or write it with "ottla produce"`)
   }
-  const values = lines.flatMap((line, at) => (line.trim() === '' ? [] : [{ text: line, name: `Line ${at + 1}` }]))
+  const values = lines.flatMap((line, index) => (line.trim() === '' ? [] : [{ text: line, name: `Line ${index + 1}` }]))
   if (values.length === 0) throw invalid('The text is empty. Enter one value per line')
   return values
 }
@@ -161,7 +161,7 @@ async function withSchema(
   if (!body.madeUp && typeof records[0]!.value !== 'string') return records
   // Sample values and errors reveal the schema's fields.
   await checkSchemaRight(call, 'READ')
-  const requested = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
+  const requested = values.map(({ name }, index) => ({ name, text: records[index]!.value as string | null }))
   const encoded: ProducerRecord[] = []
   let size = 0
   for await (const value of encodedValues(call, call.path['topic']!, body.schemaId!, requested)) {

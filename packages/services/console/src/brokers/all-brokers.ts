@@ -77,8 +77,8 @@ export class AllBrokers {
       others.map(async ({ id }) => await this.#queryBroker(id, path, cluster, signal)),
     )
     return {
-      known: [own, ...(responses.filter((one) => one !== null) as T[])],
-      silent: others.filter((_, at) => responses[at] === null).map(({ id }) => id),
+      known: [own, ...(responses.filter((response) => response !== null) as T[])],
+      silent: others.filter((_, index) => responses[index] === null).map(({ id }) => id),
     }
   }
 

@@ -25,7 +25,7 @@ function compileCondition(condition: string): Filter {
   return (record) => {
     const { value } = record
     // A JSON escape may hide the substring.
-    if (bytes.length > 0 && (value === null || bytes.some((one) => !value.includes(one))) && !value?.includes(0x5c)) {
+    if (bytes.length > 0 && (value === null || bytes.some((byte) => !value.includes(byte))) && !value?.includes(0x5c)) {
       return false
     }
     fields.set(record)

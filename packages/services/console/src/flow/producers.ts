@@ -43,7 +43,7 @@ export function inferProducers(
     const own = (groupsOf.get(ownerOf(id)) ?? []).map((group) => group.id)
     const isKnown = (topic: string): boolean =>
       own.some((group) => known.get(group)!.has(topic)) || (CONNECT_CLIENT_ID.test(id) && ofConnectors.has(topic))
-    const writes = [...new Set(instances.flatMap((one) => one.writes))].filter((topic) => !isKnown(topic))
+    const writes = [...new Set(instances.flatMap((instance) => instance.writes))].filter((topic) => !isKnown(topic))
     const isGroup = own.length === 1 && (own[0] === id || STREAM_THREAD_CLIENT_ID.test(id))
     if (isGroup) {
       for (const topic of writes) byGroup.get(own[0]!)!.add(topic)

@@ -27,7 +27,7 @@ export const stringMap: WithDefault<Strings, Strings> = v.nullish(
   v.pipe(
     anyObject,
     v.check(
-      (map) => Object.values(map).every((one) => typeof one === 'string'),
+      (map) => Object.values(map).every((value) => typeof value === 'string'),
       'must be an object with string values',
     ),
   ) as v.GenericSchema<unknown, Strings>,

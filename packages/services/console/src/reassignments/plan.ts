@@ -9,9 +9,9 @@ export function summarizePlan(
   moves: readonly Move[],
 ): MovePlan {
   const targets = new Map(moves.map((move) => [nameOf(move), move.target]))
-  const after = before.map((one): PlacedPartition => {
-    const replicas = targets.get(nameOf(one))
-    return replicas === undefined ? one : { ...one, replicas, leader: replicas[0]! }
+  const after = before.map((partition): PlacedPartition => {
+    const replicas = targets.get(nameOf(partition))
+    return replicas === undefined ? partition : { ...partition, replicas, leader: replicas[0]! }
   })
   return {
     moves: moves.map(({ topic, partition, leader, replicas, target }) => ({

@@ -69,7 +69,7 @@ export class RecentAudit {
 
   entries(): OwnEntry[] {
     return [...this.#byResult.values()].flatMap(({ bySender }) =>
-      [...bySender.values()].flatMap((one) => [...one.entries.values()]),
+      [...bySender.values()].flatMap((sender) => [...sender.entries.values()]),
     )
   }
 }
@@ -84,7 +84,7 @@ function remove(resultLog: ResultLog, senderLog: SenderLog, key: string): OwnEnt
 }
 
 function bytesOf({ principal, api, names, details }: OwnEntry): number {
-  return [principal, api, details, ...names].reduce((sum, one) => sum + Buffer.byteLength(one), ENTRY_BYTES)
+  return [principal, api, details, ...names].reduce((sum, text) => sum + Buffer.byteLength(text), ENTRY_BYTES)
 }
 
 function resultOf({ event, errors, details }: AuditEvent): AuditResult {

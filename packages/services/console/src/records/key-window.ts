@@ -7,7 +7,7 @@ export const KEY_WINDOW: Readonly<Record<string, string>> = {
 
 export function keyWindowOf({ query }: Call): KeyWindowType | undefined {
   if (!query.has('keyWindow')) return undefined
-  const type = KEY_WINDOW_TYPES.find((one) => one === query.get('keyWindow'))
+  const type = KEY_WINDOW_TYPES.find((candidate) => candidate === query.get('keyWindow'))
   if (type === undefined) throw new ApiError(400, 'INVALID_REQUEST', '`keyWindow` must be time or session')
   return type
 }

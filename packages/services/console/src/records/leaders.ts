@@ -49,8 +49,8 @@ export class Leaders {
     const isolation = isCommitted ? 'committed' : 'uncommitted'
     const leftOut: SkippedPartition[] = []
     for (;;) {
-      const remaining = requested.filter((one) => !leftOut.some((left) => left.partition === one))
-      const locations = remaining.map((one) => ({ topic, partition: one }))
+      const remaining = requested.filter((partition) => !leftOut.some((left) => left.partition === partition))
+      const locations = remaining.map((partition) => ({ topic, partition }))
       const controller = new AbortController()
       try {
         const { succeeded, failed } = await this.guard(topic, remaining, () =>
@@ -61,7 +61,7 @@ export class Leaders {
           const error = failed.get(`${topic}-${one}`)
           if (error !== undefined) leftOut.push({ partition: one, reason: `the leader returned ${error.code}` })
         }
-        return { offsets: new Map(succeeded.map((one) => [one.partition, one.offset])), leftOut }
+        return { offsets: new Map(succeeded.map((result) => [result.partition, result.offset])), leftOut }
       } catch (error) {
         controller.abort()
         if (!(error instanceof UnreadableError)) throw error
@@ -139,9 +139,11 @@ export class Leaders {
     if (engine.metadata.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `the topic "${topic}" has been deleted`)
     }
-    const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): SkippedPartition[] => {
+    const leftOut = this.#leadersOf(topic, partitions).flatMap((id, index): SkippedPartition[] => {
       if (id === undefined || (id >= 0 && !silent.has(id))) return []
-      return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} is not responding` }]
+      return [
+        { partition: partitions[index]!, reason: id < 0 ? 'there is no leader' : `broker ${id} is not responding` },
+      ]
     })
     if (leftOut.length > 0) throw new UnreadableError(leftOut)
   }

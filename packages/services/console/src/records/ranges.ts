@@ -48,7 +48,7 @@ export async function rangesOf(
     return [{ partition: one, position: inside, end: isBackwards ? first : end }]
   })
   // A resumed search does not need the partitions that it has finished.
-  return { ranges, leftOut: leftOut.filter((one) => after === '' || positions(one.partition) !== null) }
+  return { ranges, leftOut: leftOut.filter((omitted) => after === '' || positions(omitted.partition) !== null) }
 
   async function positionsOf(): Promise<(partition: number) => number | null> {
     switch (start) {
@@ -64,16 +64,18 @@ export async function rangesOf(
         const time = parseNumber(at, 'a time in ms since 1970')
         const found = await leaders.offsets(topic, partition, new Date(time))
         leftOut = mergeSkipped(leftOut, found.leftOut)
-        return (one) => found.offsets.get(one) ?? null
+        return (partition) => found.offsets.get(partition) ?? null
       }
       case 'group': {
         const { groups } = await watcher.latest()
         const lag = groups.get(at)?.lag ?? []
-        const found = new Map(lag.flatMap((one) => (one.topic === topic ? [[one.partition, one.committed ?? 0]] : [])))
+        const found = new Map(
+          lag.flatMap((entry) => (entry.topic === topic ? [[entry.partition, entry.committed ?? 0]] : [])),
+        )
         if (found.size === 0) {
           throw new ApiError(404, 'NOT_FOUND', `the group ${at} has no committed offsets for ${topic}`)
         }
-        return (one) => found.get(one) ?? null
+        return (partition) => found.get(partition) ?? null
       }
       default:
         throw new ApiError(400, 'INVALID_REQUEST', '`start` must be newest, oldest, time, offset, group or live')
@@ -86,7 +88,7 @@ function parseCursor(after: string): (partition: number) => number | null {
   if (!/^\d+:\d+(?:,\d+:\d+)*$/.test(after)) {
     throw new ApiError(400, 'INVALID_REQUEST', '`after` must be the `next` of an earlier response')
   }
-  const found = new Map(after.split(',').map((one) => one.split(':').map(Number) as [number, number]))
+  const found = new Map(after.split(',').map((position) => position.split(':').map(Number) as [number, number]))
   return (partition) => found.get(partition) ?? null
 }
 

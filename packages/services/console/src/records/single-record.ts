@@ -52,7 +52,7 @@ function missing({ topic, partition, offset }: RecordPosition): ApiError {
 function readersOf({ groups }: ClusterSnapshot, { topic, partition, offset }: RecordPosition): RecordReader[] {
   const readers: RecordReader[] = []
   for (const { groupId, lag } of groups.values()) {
-    const read = lag?.find((one) => one.topic === topic && one.partition === partition)
+    const read = lag?.find((entry) => entry.topic === topic && entry.partition === partition)
     if (read === undefined) continue
     const next = read.committed ?? read.start
     readers.push({ group: groupId, before: next > offset ? null : String(offset - next) })

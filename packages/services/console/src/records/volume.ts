@@ -45,7 +45,7 @@ export class Volumes {
     const barMs = since === null ? await this.#defaultBarDuration(topic, now, ends, total) : barDurationFor(now - since)
     const to = Math.ceil(now / barMs) * barMs
     const from = to - BARS * barMs
-    const times = Array.from({ length: BARS }, (_, at) => from + at * barMs)
+    const times = Array.from({ length: BARS }, (_, index) => from + index * barMs)
     // Lookups in an empty topic must not be cached, because a file with old timestamps may be loaded next.
     if (total === 0) return { from, barMs, bars: times.map(() => 0) }
     const offsets: ReadonlyMap<number, number>[] = []
@@ -55,7 +55,7 @@ export class Volumes {
       )
     }
     offsets.push(ends)
-    return { from, barMs, bars: times.map((_, at) => recordsBetween(offsets[at]!, offsets[at + 1]!)) }
+    return { from, barMs, bars: times.map((_, index) => recordsBetween(offsets[index]!, offsets[index + 1]!)) }
   }
 
   /** The shortest time span that contains a tenth of the records. */

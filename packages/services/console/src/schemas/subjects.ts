@@ -51,7 +51,7 @@ export class Subjects {
 
   async list(): Promise<SubjectRow[]> {
     const newest = await this.#registry.request('versions', 'GET', '/schemas?latestOnly=true')
-    return newest.map((one) => this.#row(one)).sort((a, b) => (a.name < b.name ? -1 : 1))
+    return newest.map((version) => this.#row(version)).sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
   async defaultLevel(): Promise<string> {
@@ -87,7 +87,7 @@ export class Subjects {
   /** Without `from`, it takes the version before `to`. The first version is compared with itself. */
   async changes(subject: string, from: string | null, to: string): Promise<SchemaChanges> {
     const now = await this.version(subject, to)
-    const before = from ?? (await this.#versions(subject)).findLast((one) => one < now.version) ?? now.version
+    const before = from ?? (await this.#versions(subject)).findLast((version) => version < now.version) ?? now.version
     const old = await this.version(subject, String(before))
     const [backward, forward] = await Promise.all([
       this.#incompatibilities(subject, now, old),

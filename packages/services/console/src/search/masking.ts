@@ -73,8 +73,8 @@ export class Masking {
   async load(): Promise<boolean> {
     const missing = [...this.#masks.values()].filter(({ mask }) => mask === null)
     await Promise.all(
-      missing.map(async (one) => {
-        one.mask = await this.#tools.masks.of(one.source)
+      missing.map(async (entry) => {
+        entry.mask = await this.#tools.masks.of(entry.source)
       }),
     )
     return missing.length > 0
@@ -87,7 +87,11 @@ export class Masking {
     const value = this.#maskPart(record, 'value', origin)
     if (key === null && value === null) return null
     const masked = Buffer.from(this.#tools.library.MASKED)
-    return { key, value, headers: record.headers.map((one) => (quotesRecord(one) ? { ...one, value: masked } : one)) }
+    return {
+      key,
+      value,
+      headers: record.headers.map((header) => (quotesRecord(header) ? { ...header, value: masked } : header)),
+    }
   }
 
   #maskPart(record: ReadRecord, part: 'key' | 'value', origin: string | null): MaskedPart | null {

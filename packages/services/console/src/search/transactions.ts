@@ -6,12 +6,12 @@ import type { TransactionState } from '../record-types.ts'
 export type Outcomes = readonly AbortedTransaction[] | 'open'
 
 /** Call the returned function for each batch in order. It returns null for control and non-transactional batches. */
-export function transactionStates(outcomes: Outcomes): (bytes: Buffer, at: number) => TransactionState | null {
+export function transactionStates(outcomes: Outcomes): (bytes: Buffer, position: number) => TransactionState | null {
   const aborted = outcomes === 'open' ? null : new AbortedBatches(outcomes)
-  return (bytes, at) => {
-    if (batchMagic(bytes, at) < 2 || !isTransactional(bytes, at)) return null
-    if (aborted?.isAborted(bytes, at) === true) return 'aborted'
-    if (isControlBatch(bytes, at)) return null
+  return (bytes, position) => {
+    if (batchMagic(bytes, position) < 2 || !isTransactional(bytes, position)) return null
+    if (aborted?.isAborted(bytes, position) === true) return 'aborted'
+    if (isControlBatch(bytes, position)) return null
     return aborted === null ? 'open' : 'committed'
   }
 }

@@ -87,11 +87,12 @@ export function tableOf(
   const names = new Set([...declared.map(({ name }) => name), ...rows.flatMap((row) => Object.keys(row))])
   const shown = [...names].slice(0, MAX_COLUMNS)
   const values = rows.map((row) => shown.map((name) => (Object.hasOwn(row, name) ? (row[name] ?? null) : null)))
-  const columns = shown.map((name, at) => ({
+  const columns = shown.map((name, index) => ({
     name,
-    isNumber: values.some((row) => row[at] !== null) && values.every((row) => row[at] === null || isNumber(row[at])),
-    isKey: declared.some((one) => one.name === name && one.role === 'key'),
-    time: declared.find((one) => one.name === name)?.time ?? null,
+    isNumber:
+      values.some((row) => row[index] !== null) && values.every((row) => row[index] === null || isNumber(row[index])),
+    isKey: declared.some((column) => column.name === name && column.role === 'key'),
+    time: declared.find((column) => column.name === name)?.time ?? null,
   }))
   return { columns, rows: values.map((row) => row.map(cellOf)) }
 }

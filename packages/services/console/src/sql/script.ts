@@ -15,9 +15,10 @@ export function parseStatements(script: string): Statement[] {
 /** Converts an offset in the statement at `index`. Returns null if variables have changed the statement's text. */
 export function offsetInScript(script: string, index: number, statement: Statement, offset: number): number | null {
   const tokens = tokenize(script)
-  const isBoundary = (at: number): boolean => at < 0 || (tokens[at]!.type === 'symbol' && tokens[at]!.text === ';')
+  const isBoundary = (position: number): boolean =>
+    position < 0 || (tokens[position]!.type === 'symbol' && tokens[position]!.text === ';')
   const starts = tokens.filter(
-    ({ text }, at) => isBoundary(at - 1) && !isBoundary(at) && !/^(?:un)?define$/i.test(text),
+    ({ text }, index) => isBoundary(index - 1) && !isBoundary(index) && !/^(?:un)?define$/i.test(text),
   )
   const start = starts[index]?.at
   if (start === undefined || !script.startsWith(statement.text, start)) return null

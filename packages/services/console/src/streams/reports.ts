@@ -38,8 +38,8 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
   const byName = running.map(({ steps }) => new Map(steps.map((step) => [step.name, step])))
   const steps = (newest?.steps ?? []).map((step) => {
     const total = (field: 'records' | 'rate' | 'dropped' | 'lag'): number =>
-      byName.reduce((sum, one) => sum + (one.get(step.name)?.[field] ?? 0), 0)
-    const isLagStale = byName.some((one) => one.get(step.name)?.isLagStale === true)
+      byName.reduce((sum, steps) => sum + (steps.get(step.name)?.[field] ?? 0), 0)
+    const isLagStale = byName.some((steps) => steps.get(step.name)?.isLagStale === true)
     return {
       ...step,
       records: total('records'),

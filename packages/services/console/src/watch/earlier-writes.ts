@@ -37,7 +37,7 @@ export class EarlierWrites {
     this.#isBusy = false
     if (result === null || [...result.failed.values()].some(({ retriable }) => retriable)) return
     const found = Map.groupBy(result.succeeded, ({ topic }) => topic)
-    for (const topic of new Set(requested.map((one) => one.topic))) {
+    for (const topic of new Set(requested.map((partition) => partition.topic))) {
       const newest = (found.get(topic) ?? []).reduce((most, { timestamp }) => Math.max(most, timestamp ?? -1), -1)
       // A producer can choose a timestamp in the future.
       this.#times.set(snapshot.topics.get(topic)!.info.id, newest < 0 ? null : Math.min(newest, snapshot.time))

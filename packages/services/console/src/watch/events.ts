@@ -67,7 +67,7 @@ function groupChange(old: GroupState | undefined, group: GroupState): string | n
   if (old.members.length > 0 && count === 0) return 'lost its last member'
   if (old.members.length !== count) return `now has ${members}`
   if (old.lag === null || group.lag === null) return null
-  const [wasLate, isLate] = [old, group].map((one) => (timeLagOf(one) ?? 0) >= lagThresholdMs(group))
+  const [wasLate, isLate] = [old, group].map((state) => (timeLagOf(state) ?? 0) >= lagThresholdMs(group))
   if (isLate && !wasLate) return 'fell behind'
   return wasLate && !isLate ? 'caught up' : null
 }

@@ -13,12 +13,12 @@ export function lagThresholdMs({ groupId, type, assignor }: Pick<GroupState, 'gr
 
 /** The group's lag, in records. null if unknown. */
 export function totalLag({ lag }: GroupState): number | null {
-  return lag === null ? null : lag.reduce((sum, one) => sum + one.lag, 0)
+  return lag === null ? null : lag.reduce((sum, partition) => sum + partition.lag, 0)
 }
 
 /** The age of the oldest unread record. null if it is unknown. */
 export function timeLagOf({ lag }: GroupState): number | null {
-  const ages = (lag ?? []).map((one) => one.lagMs).filter((age) => age !== null)
+  const ages = (lag ?? []).map((partition) => partition.lagMs).filter((age) => age !== null)
   return ages.length === 0 ? null : Math.max(0, ...ages)
 }
 

@@ -23,7 +23,12 @@ interface Progress {
 /** Counts only partitions whose offset is known in both snapshots. */
 export function progressSince(before: ClusterSnapshot | null, { groupId, lag }: GroupState): Progress {
   const progress: Progress = { read: 0, written: 0, readByTopic: new Map() }
-  const old = new Map((before?.groups.get(groupId)?.lag ?? []).map((one) => [`${one.topic} ${one.partition}`, one]))
+  const old = new Map(
+    (before?.groups.get(groupId)?.lag ?? []).map((partition) => [
+      `${partition.topic} ${partition.partition}`,
+      partition,
+    ]),
+  )
   for (const { topic, partition, committed, end } of lag ?? []) {
     const then = old.get(`${topic} ${partition}`)
     const read = committed === null || then?.committed == null ? 0 : Math.max(0, committed - then.committed)

@@ -67,7 +67,7 @@ export class History {
       }
       before = sample
     }
-    return Array.from(known, (share, at) => (share === 0 ? null : (grown[at]! / share / width) * 1000))
+    return Array.from(known, (share, index) => (share === 0 ? null : (grown[index]! / share / width) * 1000))
   }
 
   /** A counter's current rate per second. null before the second sample. */

@@ -80,7 +80,7 @@ export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[]
   const add = (kind: ClusterProblem['kind'], text: string): void =>
     void found.push({ kind, isBad: kind === 'mirror-failed', subject, text, since: null })
   const sentenceOf = (requested: 'failed' | 'waiting'): string | null => {
-    const some = partitions.filter((one) => one.state === requested)
+    const some = partitions.filter((partition) => partition.state === requested)
     if (some.length === 0) return null
     const { topic, partition, reason } = some[0]!
     const count = `${some.length} ${requested} ${some.length === 1 ? 'partition' : 'partitions'}`
@@ -98,7 +98,10 @@ export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[]
   const waiting = sentenceOf('waiting') ?? (problems.length === 0 ? null : `is incomplete: ${problems[0]!}.`)
   if (waiting !== null) add('mirror-waiting', waiting)
   // The lag of the whole mirror is unknown as soon as that of one partition is.
-  const lagMs = partitions.reduce((most, one) => Math.max(most, one.state === 'mirroring' ? (one.lagMs ?? 0) : 0), 0)
+  const lagMs = partitions.reduce(
+    (most, partition) => Math.max(most, partition.state === 'mirroring' ? (partition.lagMs ?? 0) : 0),
+    0,
+  )
   if (lagMs >= MIRROR_LAG_MS) add('mirror-lag', `is ${Math.round(lagMs / 1000)} s behind ${mirror.from}.`)
   return found
 }

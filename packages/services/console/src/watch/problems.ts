@@ -46,11 +46,17 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
     ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) => silentBroker(id, since)),
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
     ...directoryProblems(snapshot.storage.directories).map((problem) => nodeProblem('directory', problem)),
-    ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, snapshot)).filter((one) => one !== null),
+    ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, snapshot)).filter(
+      (problem) => problem !== null,
+    ),
     ...replicaProblems(snapshot, 'damage', 'damage'),
     ...replicaProblems(snapshot, 'tiering', 'tieringProblem'),
-    ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
-    ...Array.from(snapshot.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
+    ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, watcher)).filter(
+      (problem) => problem !== null,
+    ),
+    ...Array.from(snapshot.topics.values(), (topic) => failedRecords(topic, watcher)).filter(
+      (problem) => problem !== null,
+    ),
     ...[...snapshot.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, snapshot) ?? []),
     ...watcher.mirrors.problems,
   ]
@@ -165,7 +171,9 @@ function groupProblem(group: GroupState, { active, history }: Watcher): ClusterP
     return { kind: 'stopped', isBad: false, subject, text, since: history.aboveSince(`unread ${subject}`, 1) }
   }
   if (status !== 'behind') return null
-  const slowest = group.lag!.reduce((most, one) => ((one.lagMs ?? 0) > (most.lagMs ?? 0) ? one : most))
+  const slowest = group.lag!.reduce((most, partition) =>
+    (partition.lagMs ?? 0) > (most.lagMs ?? 0) ? partition : most,
+  )
   const text = `is ${Math.round(timeLagOf(group)! / 1000)} s behind on ${slowest.topic}.`
   return {
     kind: 'behind',

@@ -112,8 +112,8 @@ function idOf({ instanceId, memberId }: GroupMember): string {
 
 /** A fast path for the common case that nothing has changed. */
 function isSame(before: Members, after: Members): boolean {
-  const isEqual = ({ memberId, assignment }: GroupMember, at: number): boolean => {
-    const old = before[at]!
+  const isEqual = ({ memberId, assignment }: GroupMember, index: number): boolean => {
+    const old = before[index]!
     if (old.memberId !== memberId || old.assignment.length !== assignment.length) return false
     return old.assignment.every(
       ({ topic, partition }, n) => topic === assignment[n]!.topic && partition === assignment[n]!.partition,

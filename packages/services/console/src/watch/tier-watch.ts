@@ -35,7 +35,7 @@ export class TierWatch {
 
   problemOf(topic: TopicState, snapshot: ClusterSnapshot): ClusterProblem | null {
     const times = topic.info.partitions.flatMap(({ index }) => this.of(topic, index, snapshot)?.uploadingSinceMs ?? [])
-    const since = times.reduce((first, one) => Math.min(first, one), Infinity)
+    const since = times.reduce((first, time) => Math.min(first, time), Infinity)
     if (snapshot.time - since < STALLED_UPLOAD_MS) return null
     const text =
       "cannot upload its segments to the object store, so they are filling the disk. See the leader's log for the cause."

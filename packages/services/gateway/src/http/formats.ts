@@ -26,7 +26,7 @@ export const RECORD_EXAMPLE: object = {
 /** Throws GatewayError 400 or 403. */
 export function formatsOf(exchange: Exchange): Omit<View, 'decrypts'> {
   const formatOf = (name: string): Format => {
-    const format = FORMATS.find((one) => one === (exchange.query.get(name) ?? 'auto'))
+    const format = FORMATS.find((candidate) => candidate === (exchange.query.get(name) ?? 'auto'))
     if (format === undefined) throw new GatewayError(400, `\`${name}\` must be one of ${FORMATS.join(', ')}`)
     return format
   }
@@ -35,7 +35,7 @@ export function formatsOf(exchange: Exchange): Omit<View, 'decrypts'> {
 
 function keyWindowOf({ query, grant }: Exchange): KeyWindowType | undefined {
   if (!query.has('keyWindow')) return undefined
-  const type = KEY_WINDOW_TYPES.find((one) => one === query.get('keyWindow'))
+  const type = KEY_WINDOW_TYPES.find((candidate) => candidate === query.get('keyWindow'))
   if (type === undefined) throw new GatewayError(400, '`keyWindow` must be time or session')
   // The holder could otherwise read longer keys that merely begin with a granted one.
   if (grant?.keys != null) throw new GatewayError(40_301, 'A key-restricted token does not allow `keyWindow`')

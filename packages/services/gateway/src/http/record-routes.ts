@@ -81,11 +81,11 @@ async function produce(exchange: Exchange): Promise<Reply> {
     )
   }
   const writers = { key: await writerOfTopic(caller, topic, 'key'), value: await writerOfTopic(caller, topic, 'value') }
-  const bytesOf = (value: unknown, part: KeyOrValue, at: number): Buffer | null | Promise<Buffer> => {
+  const bytesOf = (value: unknown, part: KeyOrValue, index: number): Buffer | null | Promise<Buffer> => {
     if (value === undefined || value === null) return null
     const writer = writers[part]
     if (writer !== null) return encodeWith(caller, writer, value, { topic, part })
-    return plainBytes(value, formats[part], `\`records.${at}.${part}\``)
+    return plainBytes(value, formats[part], `\`records.${index}.${part}\``)
   }
   const outgoing: Outgoing[] = []
   for (const [at, { key, value, headers, partition, timestamp }] of records.entries()) {
@@ -99,15 +99,15 @@ async function produce(exchange: Exchange): Promise<Reply> {
     exchange.memory.reserveRecord(outgoing[at]!)
   }
   const results = await produceRecords(exchange, outgoing)
-  const failed = results.filter((one) => one instanceof GatewayError)
+  const failed = results.filter((result) => result instanceof GatewayError)
   if (failed.length === results.length) throw failed[0]!
-  const json = results.map((one) => (one instanceof GatewayError ? one.json : JSON.stringify(one)))
+  const json = results.map((result) => (result instanceof GatewayError ? result.json : JSON.stringify(result)))
   return { status: failed.length === 0 ? 200 : 207, json: `{"results":[${json.join()}]}` }
 }
 
-function headersOf(headers: Readonly<Record<string, unknown>>, at: number): NonNullable<Outgoing['headers']> {
-  const bytesOf = (one: unknown): Buffer | null =>
-    one === null ? null : plainBytes(one, 'string', `A header of \`records.${at}\``)
+function headersOf(headers: Readonly<Record<string, unknown>>, index: number): NonNullable<Outgoing['headers']> {
+  const bytesOf = (value: unknown): Buffer | null =>
+    value === null ? null : plainBytes(value, 'string', `A header of \`records.${index}\``)
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value].flat().map(bytesOf)]))
 }
 

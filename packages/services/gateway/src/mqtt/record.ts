@@ -29,7 +29,9 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
   })
   // The library returns null for a truncated property, and an array for a repeated one.
   if (
-    ![...values, ...known.map(([, value]) => value)].every((one) => typeof one === 'string' || Buffer.isBuffer(one))
+    ![...values, ...known.map(([, value]) => value)].every(
+      (value) => typeof value === 'string' || Buffer.isBuffer(value),
+    )
   ) {
     throw new MqttError(Reason.notPossible, 'A property is malformed')
   }

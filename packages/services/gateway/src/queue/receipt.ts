@@ -53,7 +53,9 @@ export function applyAcknowledgements(
   action: AcknowledgeType,
   exceptions: readonly RecordAcknowledgement[],
 ): Receipt {
-  const overrides = new Map(exceptions.map((one) => [`${one.partition}-${one.offset}`, one.action]))
+  const overrides = new Map(
+    exceptions.map((exception) => [`${exception.partition}-${exception.offset}`, exception.action]),
+  )
   const ranges: Receipt['ranges'] = []
   for (const [partition, first, last, acknowledgeType] of receipt.ranges) {
     if (acknowledgeType !== Acknowledge.accept) ranges.push([partition, first, last, acknowledgeType])
@@ -70,12 +72,12 @@ export function applyAcknowledgements(
 export function addOffset(
   ranges: Receipt['ranges'],
   partition: number,
-  at: number,
+  index: number,
   acknowledgeType: Acknowledge,
 ): void {
   const last = ranges.at(-1)
-  if (last?.[0] === partition && last[2] === at - 1 && last[3] === acknowledgeType) last[2] = at
-  else ranges.push([partition, at, at, acknowledgeType])
+  if (last?.[0] === partition && last[2] === index - 1 && last[3] === acknowledgeType) last[2] = index
+  else ranges.push([partition, index, index, acknowledgeType])
 }
 
 /** Sends the acknowledgements of a receipt, and ends its session. Rejects with a KafkaError. */
@@ -92,6 +94,8 @@ export async function endSession(engine: Engine, groupId: string, receipt: Recei
   const topics = partitions.length === 0 ? [] : [{ topicId, partitions, unknownTags: null }]
   const body = ShareAcknowledgeRequestType.create({ groupId, memberId, shareSessionEpoch: FINAL_EPOCH, topics })
   const { responses } = await engine.attempt(ShareAcknowledgeRequestType, body, broker(brokerId), lane ? { lane } : {})
-  const failed = responses.flatMap((one) => one.partitions).find(({ errorCode }) => errorCode !== ErrorCode.NONE)
+  const failed = responses
+    .flatMap((response) => response.partitions)
+    .find(({ errorCode }) => errorCode !== ErrorCode.NONE)
   if (failed !== undefined) throw brokerError(failed.errorCode, failed.errorMessage, { request: 'ShareAcknowledge' })
 }

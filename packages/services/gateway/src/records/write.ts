@@ -114,7 +114,7 @@ async function writeIdempotently(
   const send = async ([partition, entries]: [number, [number, Outgoing][]]): Promise<void> => {
     const batch = new BatchBuilder(producer)
     for (const [, { timestamp = clock.now(), key, value, headers = {} }] of entries) {
-      const list = Object.entries(headers).flatMap(([name, all]) => all.map((one) => ({ key: name, value: one })))
+      const list = Object.entries(headers).flatMap(([name, all]) => all.map((value) => ({ key: name, value })))
       batch.append(timestamp, key, value, list)
     }
     const partitionData = [{ index: partition, records: batch.build(), unknownTags: null }]

@@ -27,7 +27,7 @@ const name = v.nullish(v.pipe(v.string(), v.regex(/^.{1,255}$/, 'must have 1 to 
 const NewConsumer = fields({
   name,
   id: name,
-  format: v.nullish(v.picklist([...EMBEDDED, ...EMBEDDED.map((one) => one.toUpperCase())]), 'binary'),
+  format: v.nullish(v.picklist([...EMBEDDED, ...EMBEDDED.map((format) => format.toUpperCase())]), 'binary'),
   'auto.offset.reset': v.nullish(v.picklist(['earliest', 'latest', 'none']), 'latest'),
   'auto.commit.enable': v.nullish(v.union([v.boolean(), v.picklist(['true', 'false'])]), true),
   'fetch.min.bytes': v.nullish(setting(-1, 2 ** 31 - 1), -1),
@@ -115,7 +115,9 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     handle: async (exchange, instance) => {
       const given = (await exchange.json(Commit)).offsets ?? null
       for (const { topic } of given ?? []) requireUserTopic(topic, exchange.control)
-      await instance.commit(given?.map((one) => ({ ...one, offset: one.offset + 1, metadata: one.metadata ?? '' })))
+      await instance.commit(
+        given?.map((commit) => ({ ...commit, offset: commit.offset + 1, metadata: commit.metadata ?? '' })),
+      )
       return reply([])
     },
   },
@@ -159,7 +161,9 @@ export function consumerRoutes(instances: Instances, ownUrl: string | null): Rou
     handle: async (exchange) => {
       const { caller, params } = exchange
       return (
-        (await instances.use(caller, params['group']!, params['instance']!, (one) => handle(exchange, one))) ?? null
+        (await instances.use(caller, params['group']!, params['instance']!, (instance) =>
+          handle(exchange, instance),
+        )) ?? null
       )
     },
   })

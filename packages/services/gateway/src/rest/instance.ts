@@ -99,9 +99,13 @@ export class Instance {
     const committed = await consumer.committed(partitions)
     const { autoOffsetReset: reset } = this.settings
     // With a known start offset, a seek can follow immediately.
-    const start = (at: number): StartOffset | undefined =>
-      committed[at]?.offset ?? (reset === 'none' ? undefined : reset)
-    consumer.assign(partitions.map((one, at) => (start(at) === undefined ? one : { ...one, offset: start(at)! })))
+    const start = (partition: number): StartOffset | undefined =>
+      committed[partition]?.offset ?? (reset === 'none' ? undefined : reset)
+    consumer.assign(
+      partitions.map((partition, index) =>
+        start(index) === undefined ? partition : { ...partition, offset: start(index)! },
+      ),
+    )
   }
 
   seek(location: TopicPartition, to: StartOffset): void {
@@ -234,7 +238,9 @@ export class Instance {
 
   async committed(locations: readonly TopicPartition[]): Promise<OffsetAndMetadata[]> {
     const requested = new Set(locations.map(keyOf))
-    return (await this.caller.kafka.admin().groups.committed(this.#groupId)).filter((one) => requested.has(keyOf(one)))
+    return (await this.caller.kafka.admin().groups.committed(this.#groupId)).filter((commit) =>
+      requested.has(keyOf(commit)),
+    )
   }
 
   /** Leaves the group. `isGraceful` is false if the caller may have crashed before processing its last records. */
@@ -308,7 +314,7 @@ export class Instance {
   }
 
   #isAssigned(location: TopicPartition): boolean {
-    return this.assignment.some((one) => keyOf(one) === keyOf(location))
+    return this.assignment.some((assigned) => keyOf(assigned) === keyOf(location))
   }
 }
 

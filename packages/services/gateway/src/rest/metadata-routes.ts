@@ -73,7 +73,7 @@ async function describeTopic({ caller: { kafka }, topic: name }: Exchange): Prom
   for (const error of failed.values()) {
     if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
   }
-  const configs = Object.fromEntries(succeeded[0]?.entries.map((one) => [one.name, one.value]) ?? [])
+  const configs = Object.fromEntries(succeeded[0]?.entries.map((entry) => [entry.name, entry.value]) ?? [])
   return reply({ name, configs, partitions: partitions.map(partitionResponse) })
 }
 

@@ -62,12 +62,12 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     key: await writerFor(exchange, body, 'key', format),
     value: await writerFor(exchange, body, 'value', format),
   }
-  const bytesOf = (value: unknown, part: KeyOrValue, at: number): Buffer | null | Promise<Buffer> => {
+  const bytesOf = (value: unknown, part: KeyOrValue, index: number): Buffer | null | Promise<Buffer> => {
     if (value === undefined || value === null) return null
     const writer = writers[part]
     if (writer !== null) return encodeWith(caller, writer, value, { topic, part, isAvroJson: true })
     if (format === 'json') return jsonBytes(value)
-    const name = `\`records.${at}.${part}\``
+    const name = `\`records.${index}.${part}\``
     return format === 'string' ? plainBytes(value, format, name) : base64Bytes(value, name)
   }
   const records: Outgoing[] = []
@@ -79,13 +79,13 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     exchange.memory.reserveRecord(records[at]!)
   }
   const results = await produceRecords(exchange, records)
-  const offsets = results.map((one) =>
-    one instanceof GatewayError
-      ? { partition: null, offset: null, error_code: one.status === 503 ? 2 : 1, error: one.message }
-      : { partition: one.partition, offset: one.offset, error_code: null, error: null },
+  const offsets = results.map((result) =>
+    result instanceof GatewayError
+      ? { partition: null, offset: null, error_code: result.status === 503 ? 2 : 1, error: result.message }
+      : { partition: result.partition, offset: result.offset, error_code: null, error: null },
   )
   const response = { offsets, key_schema_id: writers.key?.id ?? null, value_schema_id: writers.value?.id ?? null }
-  if (!results.every((one) => one instanceof GatewayError)) return { json: JSON.stringify(response) }
+  if (!results.every((result) => result instanceof GatewayError)) return { json: JSON.stringify(response) }
   // Many clients check only the HTTP status.
   const { status, code, message } = results[0]!
   return { status, json: JSON.stringify({ ...response, error_code: code, message }) }

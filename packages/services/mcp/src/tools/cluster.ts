@@ -66,7 +66,8 @@ export const clusterTools: readonly Tool[] = [
         orReason(
           get('getCatalog', {}).then(
             ({ entries, problem }) =>
-              entries.find((one) => one.topic === path.topic) ?? (problem === null ? null : { unavailable: problem }),
+              entries.find((entry) => entry.topic === path.topic) ??
+              (problem === null ? null : { unavailable: problem }),
           ),
         ),
         orReason(get('getTopicSubjects', path).then(({ key, value }) => ({ key, value }))),
@@ -91,7 +92,7 @@ export const clusterTools: readonly Tool[] = [
       return {
         groups: (await get('listGroups', {})).groups
           .filter(({ id }) => id.includes(contains) && !isControlGroup(id, control))
-          .toSorted((one, other) => Number(other.unread) - Number(one.unread))
+          .toSorted((left, right) => Number(right.unread) - Number(left.unread))
           .map(withoutCharts),
       }
     },

@@ -33,8 +33,8 @@ export const serviceTools: readonly Tool[] = [
     {},
     async (_, { get, hasTags }) => {
       const { connectors } = await get('listConnectors', {})
-      const shown = connectors.map(async (one) =>
-        one.reason !== null && (await hasTags(one.topics)) ? { ...one, reason: HIDDEN } : one,
+      const shown = connectors.map(async (connector) =>
+        connector.reason !== null && (await hasTags(connector.topics)) ? { ...connector, reason: HIDDEN } : connector,
       )
       return { connectors: await Promise.all(shown) }
     },
@@ -48,7 +48,7 @@ export const serviceTools: readonly Tool[] = [
       if (!(await hasTags(connector.topics))) return { connector, tasks: parts, positions }
       return {
         connector: { ...connector, reason: connector.reason && HIDDEN },
-        tasks: parts.map((one) => ({ ...one, reason: one.reason && HIDDEN, trace: null })),
+        tasks: parts.map((part) => ({ ...part, reason: part.reason && HIDDEN, trace: null })),
         positions: positions && HIDDEN,
       }
     },

@@ -22,7 +22,8 @@ function definitionOf(version: Version, schemas: Schemas): Definition {
 /** `versions` is sorted newest first. `refused` is the prefix of error messages. */
 export function contractsOf(versions: readonly Version[], schemas: Schemas, refused: string): Map<Version, Contract> {
   const contracts = new Map<Version, Contract>()
-  const migrationOf = (one: Version): string => sortedJson(enabledRules(one.ruleSet ?? undefined, 'migrationRules'))
+  const migrationOf = (stored: Version): string =>
+    sortedJson(enabledRules(stored.ruleSet ?? undefined, 'migrationRules'))
   const latest = versions[0]!
   let alike = latest
   for (const [at, own] of versions.entries()) {

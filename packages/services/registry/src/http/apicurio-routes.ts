@@ -136,10 +136,10 @@ async function register({ registry, path, query, body, enforcing, cpu }: Call): 
   const request = schemaRequest({
     schema,
     schemaType: artifactType,
-    references: references.map((one) => ({
-      name: one.name,
-      subject: subjectOf(one.groupId, one.artifactId),
-      version: Number(one.version),
+    references: references.map((reference) => ({
+      name: reference.name,
+      subject: subjectOf(reference.groupId, reference.artifactId),
+      version: Number(reference.version),
     })),
   })
   const found = await registry.register(subjectOf(path['group'], artifactId), request, false, enforcing, cpu)

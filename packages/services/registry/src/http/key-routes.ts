@@ -77,7 +77,7 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
     const isLatest = version === '-1' || version === 'latest'
     const found = isLatest
       ? all.slice(-1)
-      : all.filter((one) => version === undefined || String(one.version) === version)
+      : all.filter((key) => version === undefined || String(key.version) === version)
     if (found.length === 0) throw noKey(subject)
     return found
   }

@@ -14,12 +14,12 @@ export function responseType(accept: string | undefined): string {
     .split(',')
     .map((part) => {
       const [type = '', ...parameters] = part.split(';').map((text) => text.trim().toLowerCase())
-      const weight = parameters.find((one) => one.startsWith('q='))
+      const weight = parameters.find((parameter) => parameter.startsWith('q='))
       return { type, weight: weight === undefined ? 1 : Number(weight.slice(2)) }
     })
     .sort((a, b) => b.weight - a.weight)
   for (const { type } of requested) {
-    const found = RESPONSE_TYPES.find((one) => one === type)
+    const found = RESPONSE_TYPES.find((candidate) => candidate === type)
     if (found !== undefined) return found
     if (type === '*' || type.startsWith('*/') || type === 'application/*') return RESPONSE_TYPES[0]
   }
@@ -32,7 +32,7 @@ export function bodyText(bytes: Buffer, contentType: string | undefined): string
     .split(';')
     .map((text) => text.trim().toLowerCase())
   if (!REQUEST_TYPES.has(type)) throw new RegistryError(415, 'HTTP 415 Unsupported Media Type')
-  const charset = parameters.find((one) => one.startsWith('charset='))?.slice('charset='.length) ?? 'utf-8'
+  const charset = parameters.find((parameter) => parameter.startsWith('charset='))?.slice('charset='.length) ?? 'utf-8'
   try {
     return new TextDecoder(charset.replaceAll('"', '')).decode(bytes)
   } catch {

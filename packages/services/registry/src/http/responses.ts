@@ -13,9 +13,9 @@ export function schemaResponse({ registry, query }: Call, version: Version): obj
   }
 }
 
-export function versionResponse(call: Call, one: Version): object {
-  const { subject, version, id, guid, timestamp, deleted } = one
-  return { subject, version, id, guid, ...schemaResponse(call, one), ts: timestamp, ...(deleted ? { deleted } : {}) }
+export function versionResponse(call: Call, stored: Version): object {
+  const { subject, version, id, guid, timestamp, deleted } = stored
+  return { subject, version, id, guid, ...schemaResponse(call, stored), ts: timestamp, ...(deleted ? { deleted } : {}) }
 }
 
 /** Requests call the level `compatibility`, and GET responses call it `compatibilityLevel`. */

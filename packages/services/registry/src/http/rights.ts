@@ -30,7 +30,7 @@ export async function authorize(
   if (route.isForAllUsers === true) return 'none'
   const hasAll = changes ? mayChange : mayRead
   if (hasAll && (!changes || rightsForTopics === undefined)) return 'any'
-  const topics = [...new Set(subjectsOf(route, call).flatMap((one) => topicOf(one) ?? []))].slice(0, MAX_TOPICS)
+  const topics = [...new Set(subjectsOf(route, call).flatMap((subject) => topicOf(subject) ?? []))].slice(0, MAX_TOPICS)
   // Global settings, and subjects without a topic, belong to the owner of the schemas topic.
   if (hasAll && topics.length === 0) topics.push(SCHEMAS_TOPIC)
   const found = topics.length === 0 ? [] : ((await rightsForTopics?.(topics)) ?? [])
@@ -59,7 +59,9 @@ function permissionOf(
 function requiredPermission({ changes, method }: Route): [string, (rights: TopicRights) => boolean] {
   // A producer looks its schema up, too.
   if (changes !== true) return ['READ or WRITE', ({ mayRead, mayWrite }) => mayRead || mayWrite]
-  return method === 'POST' ? ['WRITE', (one) => one.mayWrite] : ['ALTER_CONFIGS', (one) => one.mayAlterConfigs]
+  return method === 'POST'
+    ? ['WRITE', (rights) => rights.mayWrite]
+    : ['ALTER_CONFIGS', (rights) => rights.mayAlterConfigs]
 }
 
 /** A user without rights must not learn which ids exist, so an unknown one is refused like a forbidden one. */

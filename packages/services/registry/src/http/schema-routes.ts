@@ -15,7 +15,7 @@ function versionsOf({ registry, path, query }: Call): readonly Version[] {
 function usesOf(call: Call): readonly Version[] {
   const subject = call.query.get('subject')
   return versionsOf(call).filter(
-    (one) => matchesFilter(one, deletedOf(call)) && (subject === null || one.subject === subject),
+    (version) => matchesFilter(version, deletedOf(call)) && (subject === null || version.subject === subject),
   )
 }
 
@@ -30,7 +30,7 @@ export const schemaRoutes: readonly Route[] = [
       const subjects = catalog.subjects(call.query.get('subjectPrefix') ?? ':*:', requested)
       const isLatestOnly = flag(call, 'latestOnly')
       const all = subjects.flatMap((subject) => catalog.versions(subject, requested).slice(isLatestOnly ? -1 : 0))
-      return page(call, all).map((one) => versionResponse(call, one))
+      return page(call, all).map((version) => versionResponse(call, version))
     },
   },
   {

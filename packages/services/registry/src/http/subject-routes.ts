@@ -37,7 +37,7 @@ const routes: readonly Route[] = [
     path: '/subjects/:subject/metadata',
     run: (call) => {
       const values = call.query.getAll('value')
-      const requested = Object.fromEntries(call.query.getAll('key').map((key, at) => [key, values[at] ?? '']))
+      const requested = Object.fromEntries(call.query.getAll('key').map((key, index) => [key, values[index] ?? '']))
       return versionResponse(call, call.registry.catalog.withProperties(subjectOf(call), requested, deletedOf(call)))
     },
   },

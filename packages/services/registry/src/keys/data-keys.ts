@@ -36,7 +36,7 @@ const KEKS = 'KEKs'
 const kekKey = (name: string): string => JSON.stringify({ tenant: 'default', type: 'KEK', name })
 const dekKey = ({ kekName, subject, algorithm, version }: DekName): string =>
   JSON.stringify({ tenant: 'default', type: 'DEK', kekName, subject, algorithm, version })
-const keyOf = (one: Kek | Dek): string => ('name' in one ? kekKey(one.name) : dekKey(one))
+const keyOf = (kek: Kek | Dek): string => ('name' in kek ? kekKey(kek.name) : dekKey(kek))
 
 export const noKey = (what: string): RegistryError => new RegistryError(40470, `Key '${what}' not found`)
 
@@ -95,7 +95,7 @@ export class DataKeys {
   }
 
   keks(deleted: boolean): Stored<Kek>[] {
-    return [...this.#keys.values()].filter((one): one is Stored<Kek> => 'name' in one && (deleted || !one.deleted))
+    return [...this.#keys.values()].filter((key): key is Stored<Kek> => 'name' in key && (deleted || !key.deleted))
   }
 
   /** Throws RegistryError. */
@@ -109,8 +109,8 @@ export class DataKeys {
   deks(requested: Partial<DekName>, deleted: boolean): Stored<Dek>[] {
     const parts = Object.entries(requested) as [keyof DekName, unknown][]
     return [...this.#keys.values()]
-      .filter((one): one is Stored<Dek> => !('name' in one) && parts.every(([name, value]) => one[name] === value))
-      .filter((one) => deleted || !one.deleted)
+      .filter((key): key is Stored<Dek> => !('name' in key) && parts.every(([name, value]) => key[name] === value))
+      .filter((key) => deleted || !key.deleted)
       .sort((a, b) => a.version - b.version)
   }
 
@@ -152,10 +152,10 @@ export class DataKeys {
         if (requested === 'live' && !('name' in one)) this.kek(one.kekName, false)
       }
       await append(
-        keys.flatMap((one) =>
+        keys.flatMap((key) =>
           requested === 'destroyed'
-            ? [...destructionRecords(one), this.#record(one, null)]
-            : [this.#record(one, { ...one, deleted: requested === 'deleted' })],
+            ? [...destructionRecords(key), this.#record(key, null)]
+            : [this.#record(key, { ...key, deleted: requested === 'deleted' })],
         ),
       )
     })
@@ -175,11 +175,11 @@ export class DataKeys {
     }
   }
 
-  #record(one: Kek | Dek, value: Stored<Kek | Dek> | null): [string, string | null] {
-    const key = keyOf(one)
+  #record(kek: Kek | Dek, value: Stored<Kek | Dek> | null): [string, string | null] {
+    const key = keyOf(kek)
     return [
       this.#writtenKeys.get(key) ?? key,
-      value && JSON.stringify({ type: 'name' in one ? 'KEK' : 'DEK', ...value }),
+      value && JSON.stringify({ type: 'name' in kek ? 'KEK' : 'DEK', ...value }),
     ]
   }
 

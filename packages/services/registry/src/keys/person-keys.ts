@@ -62,7 +62,7 @@ export class PersonKeys {
   }
 
   find({ person, kekName, subject }: PersonKeyName): PersonKey | undefined {
-    return this.#byPerson.get(person)?.find((one) => one.kekName === kekName && one.subject === subject)
+    return this.#byPerson.get(person)?.find((key) => key.kekName === kekName && key.subject === subject)
   }
 
   byId(keyId: string): PersonKey | undefined {
@@ -99,7 +99,7 @@ export class PersonKeys {
   async destroy(person: string): Promise<KeyUse[]> {
     return await this.topic.change(async (append) => {
       const keys = this.list(person)
-      await append(keys.map((one) => [keyOf({ ...one, person }), null]))
+      await append(keys.map((key) => [keyOf({ ...key, person }), null]))
       return keys
     })
   }
@@ -111,7 +111,7 @@ export class PersonKeys {
     this.#quota.charge({ principal: name.subject }, added.length - (old === undefined ? 0 : 1))
     if (old !== undefined) this.#byId.delete(old.keyId)
     for (const one of added) this.#byId.set(one.keyId, one)
-    const all = [...(this.#byPerson.get(name.person) ?? []).filter((one) => one !== old), ...added]
+    const all = [...(this.#byPerson.get(name.person) ?? []).filter((key) => key !== old), ...added]
     if (all.length === 0) this.#byPerson.delete(name.person)
     else this.#byPerson.set(name.person, all)
   }

@@ -28,9 +28,9 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
   let acks = 0
   const ack = (body: object): string =>
     (isArray && acks++ > 0 ? ',' : '') + JSON.stringify(body) + (isArray ? '' : '\n')
-  const refusal = (error: unknown, at: number): string => {
+  const refusal = (error: unknown, index: number): string => {
     const { code, message } = serverError(error, '')
-    return ack({ status: 'error', seq: at, error_code: code, message })
+    return ack({ status: 'error', seq: index, error_code: code, message })
   }
   // After an error, the rest of the request is not read.
   outgoing.setHeader('connection', 'close')

@@ -121,7 +121,7 @@ export async function grantsFor(query: PersistentQuery, caller: Caller, kafka: K
   }
   const principals = context === null ? possiblePrincipals(query, caller, acls) : [context.principal]
   const grants = principals.flatMap((principal) => {
-    const own = permissionsOf(query).map((one) => grantOf(acls, principal, one, control))
+    const own = permissionsOf(query).map((permission) => grantOf(acls, principal, permission, control))
     const exemption = administratorHosts(acls, principal)
     const isValid = findRevoked(own, acls) === null
     if (isValid && own.every(({ allowedHosts }) => allowedHosts.length > 0)) return own
@@ -158,7 +158,7 @@ function possiblePrincipals(query: PersistentQuery, caller: Caller, acls: Acls):
 
 /** The grants that an author needs for all hosts, if no ACLs were recorded. */
 export function assumedGrants(query: PersistentQuery, principal: string): Grant[] {
-  return permissionsOf(query).map((one) => ({ ...one, principal, allowedHosts: ['*'], deniedHosts: [] }))
+  return permissionsOf(query).map((permission) => ({ ...permission, principal, allowedHosts: ['*'], deniedHosts: [] }))
 }
 
 function isNarrowed(before: Hosts, now: Hosts): boolean {

@@ -23,7 +23,7 @@ export function auditRead(caller: Caller, topic: string): Promise<boolean> {
 async function fetchOne({ kafka }: Caller, topic: string): Promise<boolean> {
   const { offsets } = kafka.admin()
   const [starts, ends] = await Promise.all([offsets.list([topic], 'start'), offsets.list([topic], 'end')])
-  const last = ends.find(({ offset }, at) => offset > starts[at]!.offset)
+  const last = ends.find(({ offset }, index) => offset > starts[index]!.offset)
   if (last === undefined) return false
   const range = { topic, partition: last.partition, from: last.offset - 1, to: last.offset }
   await readRanges(kafka, [range], () => Promise.resolve(null), { isolationLevel: 'read_uncommitted' })

@@ -40,8 +40,8 @@ interface Accounts {
 }
 
 /** False if a server must restart the query to get from one to the other. */
-export function isSameVersion(one: PersistentQuery, other: PersistentQuery | undefined): boolean {
-  return one === other || isDeepStrictEqual({ isPaused: false, ...one }, { isPaused: false, ...other })
+export function isSameVersion(left: PersistentQuery, right: PersistentQuery | undefined): boolean {
+  return left === right || isDeepStrictEqual({ isPaused: false, ...left }, { isPaused: false, ...right })
 }
 
 class Runner {
@@ -244,7 +244,7 @@ export class Runners {
   #retire(applicationId: string, runner: Runner | null): void {
     const { directory, log } = this.#options
     const hasEnded =
-      !this.#isClosed && ![...log.catalog.queries.values()].some((one) => one.applicationId === applicationId)
+      !this.#isClosed && ![...log.catalog.queries.values()].some((query) => query.applicationId === applicationId)
     const retire = async (): Promise<void> => {
       await runner?.stop().catch(() => {})
       if (hasEnded) await directory?.delete(applicationId)

@@ -106,7 +106,9 @@ export class TransientQueries {
     if (bytes > queryBytes) {
       this.#evict(running, `the query needs more than ${queryBytes} bytes of memory`)
     } else if (this.#bytes > allQueriesBytes) {
-      const largest = [...this.#running.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))
+      const largest = [...this.#running.values()].reduce((heaviest, other) =>
+        other.bytes > heaviest.bytes ? other : heaviest,
+      )
       this.#evict(largest, "the server's query memory is exhausted, and this query uses the most")
     }
     if (running.stop.signal.reason instanceof SqlError) throw running.stop.signal.reason

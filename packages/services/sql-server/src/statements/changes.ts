@@ -97,7 +97,10 @@ async function check(command: Command, catalog: Catalog, call: Call): Promise<Au
   const ended = [...catalog.queries.values()].filter((query) => after.queries.get(query.id) !== query)
   const added = command.type === 'create' ? command.source : undefined
   const removed = catalog.sources.get(command.type === 'drop' ? command.name : (added?.name ?? ''))
-  const topics = [...[...started, ...ended].flatMap(topicsOf), ...[added, removed].flatMap((one) => one?.topic ?? [])]
+  const topics = [
+    ...[...started, ...ended].flatMap(topicsOf),
+    ...[added, removed].flatMap((source) => source?.topic ?? []),
+  ]
   const shadows = added === undefined || caller.id === '' ? [] : (await shadowedTopics(server.options.kafka))(added)
   const rights = await Rights.of(caller.kafka, [...topics, ...shadows])
   for (const query of ended) authorizeTermination(query, rights, call)

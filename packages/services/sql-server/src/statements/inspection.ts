@@ -56,7 +56,7 @@ export async function inspectionResponse(
   const isDraft = inspection.type === 'explain' && 'type' in inspection.subject
   const body = bodyOf(shown, infoOf, isDraft)
   const states = body['@type'] === 'queries' ? body.queries.map(statusColumns) : []
-  return { ...body, rows: rowsOf(shown).map((row, at) => ({ ...states[at], ...row })) }
+  return { ...body, rows: rowsOf(shown).map((row, index) => ({ ...states[index], ...row })) }
 }
 
 function statusColumns({ id, state, lag, lateRecords, skippedRecords, error }: QueryInfo) {

@@ -84,5 +84,5 @@ export async function shadowedTopics(kafka: Kafka): Promise<(source: Source) => 
   for (const { name } of await kafka.admin().topics.list({ internal: true })) {
     for (const key of new Set([name, name.toUpperCase()])) byName.set(key, [...(byName.get(key) ?? []), name])
   }
-  return ({ name, topic }) => (byName.get(name) ?? []).filter((one) => one !== topic)
+  return ({ name, topic }) => (byName.get(name) ?? []).filter((candidate) => candidate !== topic)
 }

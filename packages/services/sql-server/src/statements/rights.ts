@@ -15,7 +15,7 @@ export class Rights {
   static async of(kafka: Kafka, topics: Iterable<string>): Promise<Rights> {
     const names = [...new Set(topics)]
     const rights = names.length === 0 ? [] : await rightsOfTopics(kafka, names)
-    return new Rights(new Map(names.map((name, at) => [name, rights[at]!])))
+    return new Rights(new Map(names.map((name, index) => [name, rights[index]!])))
   }
 
   mayRead(topic: string): boolean {

@@ -133,7 +133,7 @@ export async function commitOffsets(
   for (const { name, topicId, partitions } of response.topics) {
     for (const { partitionIndex: partition, errorCode } of partitions) {
       if (errorCode === ErrorCode.NONE) continue
-      const topic = name || (body.topics.find((one) => one.topicId === topicId)?.name ?? topicId)
+      const topic = name || (body.topics.find((candidate) => candidate.topicId === topicId)?.name ?? topicId)
       if (errorCode === ErrorCode.UNKNOWN_TOPIC_ID) engine.refresh([topic]).catch(() => {})
       throw brokerError(errorCode, null, { request: 'OffsetCommit', topic, partition })
     }

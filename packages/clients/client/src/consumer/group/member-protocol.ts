@@ -25,7 +25,7 @@ export function encodeSubscription(
   const message = createConsumerProtocolSubscription({
     topics: [...topics],
     userData,
-    ownedPartitions: byTopic(owned).map((one) => ({ ...one, unknownTags: null })),
+    ownedPartitions: byTopic(owned).map((topic) => ({ ...topic, unknownTags: null })),
     generationId: generation,
     rackId: rack,
   })
@@ -45,7 +45,7 @@ export function decodeSubscription(bytes: Buffer): Omit<GroupMemberInfo, 'member
 }
 
 export function encodeAssignment({ partitions, userData }: MemberAssignment, version: number): Buffer {
-  const assignedPartitions = byTopic(partitions).map((one) => ({ ...one, unknownTags: null }))
+  const assignedPartitions = byTopic(partitions).map((topic) => ({ ...topic, unknownTags: null }))
   const message = createConsumerProtocolAssignment({ assignedPartitions, userData })
   return encodeConsumerMessage(ConsumerProtocolAssignmentType, message, version)
 }

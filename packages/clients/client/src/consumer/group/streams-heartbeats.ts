@@ -67,9 +67,9 @@ export class StreamsHeartbeats implements Heartbeats {
     this.#options = options
     this.#group = group
     this.#topics = new Map(
-      group.subtopologies.map((one) => [
-        one.subtopologyId,
-        [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
+      group.subtopologies.map((subtopology) => [
+        subtopology.subtopologyId,
+        [...subtopology.sourceTopics, ...subtopology.repartitionSourceTopics.map(({ name }) => name)],
       ]),
     )
   }
@@ -176,6 +176,6 @@ async function describeAssignment(
 ): Promise<Record<'activeTasks' | 'standbyTasks' | 'warmupTasks', Tasks | null>> {
   const describe = StreamsGroupDescribeRequestType
   const { groups } = await sendRequest(describe, describe.create({ groupIds: [groupId] }))
-  const member = groups[0]?.members.find((one) => one.memberId === memberId)
+  const member = groups[0]?.members.find((candidate) => candidate.memberId === memberId)
   return member?.assignment ?? { activeTasks: null, standbyTasks: null, warmupTasks: null }
 }

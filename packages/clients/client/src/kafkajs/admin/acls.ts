@@ -51,13 +51,13 @@ export async function deleteAcls(engine: Engine, { filters }: { filters: AclFilt
     if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, errorMessage, { request: 'DeleteAcls' })
     return {
       errorCode,
-      matchingAcls: matchingAcls.map((one) => ({
-        errorCode: one.errorCode,
-        ...(one.errorMessage === null ? {} : { errorMessage: one.errorMessage }),
-        resourceType: one.resourceType as AclResourceTypes,
-        resourceName: one.resourceName,
-        resourcePatternType: one.patternType as ResourcePatternTypes,
-        ...aclOf(one),
+      matchingAcls: matchingAcls.map((acl) => ({
+        errorCode: acl.errorCode,
+        ...(acl.errorMessage === null ? {} : { errorMessage: acl.errorMessage }),
+        resourceType: acl.resourceType as AclResourceTypes,
+        resourceName: acl.resourceName,
+        resourcePatternType: acl.patternType as ResourcePatternTypes,
+        ...aclOf(acl),
       })),
     }
   })

@@ -28,14 +28,14 @@ export async function describeConfigs(
           errorMessage: errorMessage!,
           resourceType: resourceType as ConfigResourceTypes,
           resourceName,
-          configEntries: configs.map((one) => ({
-            configName: one.name,
-            configValue: one.value!,
-            readOnly: one.readOnly,
-            isDefault: one.configSource === ConfigSource.DEFAULT_CONFIG,
-            configSource: one.configSource as ConfigSource,
-            isSensitive: one.isSensitive,
-            configSynonyms: one.synonyms.map((synonym) => ({
+          configEntries: configs.map((config) => ({
+            configName: config.name,
+            configValue: config.value!,
+            readOnly: config.readOnly,
+            isDefault: config.configSource === ConfigSource.DEFAULT_CONFIG,
+            configSource: config.configSource as ConfigSource,
+            isSensitive: config.isSensitive,
+            configSynonyms: config.synonyms.map((synonym) => ({
               configName: synonym.name,
               configValue: synonym.value!,
               configSource: synonym.source as ConfigSource,

@@ -71,7 +71,7 @@ export async function deleteGroups(engine: Engine, groupIds: string[]): Promise<
   )
   const failed = results.filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
   if (failed.length === 0) return results
-  const groups = failed.map((one) => ({ ...one, error: protocolError(one.errorCode) }))
+  const groups = failed.map((group) => ({ ...group, error: protocolError(group.errorCode) }))
   throw new KafkaJSDeleteGroupsError('Error in DeleteGroups', groups)
 }
 

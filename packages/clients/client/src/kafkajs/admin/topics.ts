@@ -136,7 +136,10 @@ export async function deleteTopicRecords(
   const missing = partitions.filter(({ partition }) => (info?.partitions[partition]?.leader ?? -1) < 0)
   if (missing.length > 0) {
     const error = new KafkaJSBrokerNotFound('Could not find the leader for the partition', { retriable: false })
-    throw new KafkaJSDeleteTopicRecordsError({ topic, partitions: missing.map((one) => ({ ...one, error })) })
+    throw new KafkaJSDeleteTopicRecordsError({
+      topic,
+      partitions: missing.map((partition) => ({ ...partition, error })),
+    })
   }
   const before = partitions.map(({ partition, offset }) => ({
     topic,
@@ -145,7 +148,7 @@ export async function deleteTopicRecords(
   }))
   const { succeeded: starts } = await partial(new Offsets(engine).list(before, 'start'))
   for (const { partition, offset } of partitions) {
-    const start = starts.find((one) => one.partition === partition)?.offset ?? 0
+    const start = starts.find((candidate) => candidate.partition === partition)?.offset ?? 0
     if (Number(offset) !== LATEST_OFFSET && Number(offset) < start) {
       logger.warn(ALREADY_DELETED, { topic, partition, offset })
     }

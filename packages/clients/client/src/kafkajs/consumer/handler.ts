@@ -78,7 +78,7 @@ export class Handler {
         await (span === null ? this.#eachBatch(batch, track) : span.around(() => this.#eachBatch(batch, track)))
       }
     } catch (error) {
-      const offset = String(records.find((one) => one.offset > batch.resolvedOffset)?.offset ?? event.lastOffset)
+      const offset = String(records.find((record) => record.offset > batch.resolvedOffset)?.offset ?? event.lastOffset)
       const fields = { topic, partition, offset, stack: (error as Error | null)?.stack, error }
       const name = this.#config.eachMessage ? 'eachMessage' : 'eachBatch'
       this.#context.logger.namespace('Runner').error(`Error when calling ${name}`, fields)

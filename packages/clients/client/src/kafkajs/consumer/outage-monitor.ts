@@ -83,7 +83,7 @@ export class OutageMonitor {
     const response = await engine.attempt(MetadataRequestType, request, anyBroker, { signal })
     engine.metadata.learn(response)
     const leaders = new Set(assignment.map(({ topic, partition }) => engine.metadata.leader(topic, partition)?.leader))
-    await Promise.all(response.brokers.filter(({ nodeId }) => leaders.has(nodeId)).map((one) => this.#ping(one)))
+    await Promise.all(response.brokers.filter(({ nodeId }) => leaders.has(nodeId)).map((broker) => this.#ping(broker)))
   }
 
   async #ping({ host, port }: Address): Promise<void> {

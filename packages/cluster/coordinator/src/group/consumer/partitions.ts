@@ -36,7 +36,9 @@ export function partitionEpochs(topics: readonly TopicPartitions[], epoch: numbe
 }
 
 export function partitionSet(topics: readonly TopicPartitions[]): Set<PartitionKey> {
-  return new Set(topics.flatMap(({ topicId, partitions }) => partitions.map((one) => partitionKey(topicId, one))))
+  return new Set(
+    topics.flatMap(({ topicId, partitions }) => partitions.map((partition) => partitionKey(topicId, partition))),
+  )
 }
 
 /** Groups the partitions by topic, as protocol messages do. */

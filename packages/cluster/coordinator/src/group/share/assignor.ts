@@ -46,6 +46,6 @@ export function assignShares(
   return result
 }
 
-function indexesOf<T>(all: readonly T[], matches: (one: T) => boolean): number[] {
+function indexesOf<T>(all: readonly T[], matches: (item: T) => boolean): number[] {
   return [...all.keys()].filter((i) => matches(all[i]!))
 }

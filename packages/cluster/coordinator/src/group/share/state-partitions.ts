@@ -68,5 +68,5 @@ export function partitionsWithState(
 }
 
 function without<T>(all: ReadonlySet<T>, some: ReadonlySet<T>): Set<T> {
-  return new Set([...all].filter((one) => !some.has(one)))
+  return new Set([...all].filter((partition) => !some.has(partition)))
 }

@@ -86,7 +86,7 @@ function assignStandby(
   for (const task of tasks.toSorted(byPartition).reverse()) {
     for (let copy = 0; copy < standbys; copy++) {
       const known = [hadActive, haveState].map((had) => leastLoaded(withoutTask(had.get(task) ?? [], task)))
-      const assignee = known.find((one) => one !== null && quota.allows(one)) ?? null
+      const assignee = known.find((candidate) => candidate !== null && quota.allows(candidate)) ?? null
       if (assignee === null) unassigned.push(task)
       else assignTask(assignee, 'standby', task)
     }
@@ -112,7 +112,7 @@ class Quota {
     const minTasks = Math.floor(this.#taskCount / this.#assignees.length)
     const count = countOf(assignee)
     if (count < minTasks) return true
-    const membersAboveMin = this.#assignees.filter((one) => countOf(one) > minTasks).length
+    const membersAboveMin = this.#assignees.filter((assignee) => countOf(assignee) > minTasks).length
     return count === minTasks && membersAboveMin < this.#taskCount % this.#assignees.length
   }
 }

@@ -35,7 +35,9 @@ function checkJoin({ rebalanceTimeoutMs, topology, ...tasks }: StreamsGroupHeart
   requireValid(tasks.standbyTasks?.length === 0, 'StandbyTasks must be empty when (re-)joining.')
   requireValid(tasks.warmupTasks?.length === 0, 'WarmupTasks must be empty when (re-)joining.')
   requireValid(topology !== null, 'Topology must be non-null when (re-)joining.')
-  for (const { name, partitions } of topology?.subtopologies.flatMap((one) => one.stateChangelogTopics) ?? []) {
+  for (const { name, partitions } of topology?.subtopologies.flatMap(
+    (subtopology) => subtopology.stateChangelogTopics,
+  ) ?? []) {
     if (partitions === 0) continue
     throw new GroupError(
       ErrorCode.STREAMS_INVALID_TOPOLOGY,

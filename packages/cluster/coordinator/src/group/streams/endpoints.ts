@@ -48,7 +48,7 @@ function partitionsOf(
   topics: TopicResolver,
 ): StreamsGroupHeartbeatResponseTopicPartition[] {
   return bySubtopology(tasks).flatMap(({ subtopologyId, partitions }) => {
-    const subtopology = subtopologies.find((one) => one.subtopologyId === subtopologyId)
+    const subtopology = subtopologies.find((candidate) => candidate.subtopologyId === subtopologyId)
     return (subtopology === undefined ? [] : sourcesOf(subtopology)).map((topic) =>
       createStreamsGroupHeartbeatResponseTopicPartition({
         topic,

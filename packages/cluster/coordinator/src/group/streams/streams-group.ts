@@ -172,7 +172,7 @@ export class StreamsGroup implements Group {
 
   /** The task that reads the partition. null if the application does not read the topic. */
   #taskOf(topic: string, partition: number): TaskKey | null {
-    const subtopology = this.#stored.topology?.subtopologies.find((one) => sourcesOf(one).includes(topic))
+    const subtopology = this.#stored.topology?.subtopologies.find((candidate) => sourcesOf(candidate).includes(topic))
     return subtopology === undefined ? null : taskKey(subtopology.subtopologyId, partition)
   }
 }

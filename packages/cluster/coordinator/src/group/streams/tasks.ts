@@ -37,7 +37,9 @@ export function partitionOf(task: TaskKey): number {
 }
 
 export function taskSet(ids: readonly TaskIds[]): Set<TaskKey> {
-  return new Set(ids.flatMap(({ subtopologyId, partitions }) => partitions.map((one) => taskKey(subtopologyId, one))))
+  return new Set(
+    ids.flatMap(({ subtopologyId, partitions }) => partitions.map((partition) => taskKey(subtopologyId, partition))),
+  )
 }
 
 export function taskOffsets(

@@ -55,7 +55,9 @@ export class ColumnRules {
       Object.entries(context.props).flatMap(([name, value]) => {
         const parts = form.exec(name)
         const patterns = splitPatterns(value)
-        return parts === null ? [] : { patterns, matches: anyOf(patterns), apply: (one) => apply(parts.slice(1), one) }
+        return parts === null
+          ? []
+          : { patterns, matches: anyOf(patterns), apply: (value) => apply(parts.slice(1), value) }
       })
     this.#warn = warn
     this.#rules = [...rules(MASK, maskColumn), ...rules(HASH, hashColumn), ...rules(TRUNCATE, truncateColumn)]

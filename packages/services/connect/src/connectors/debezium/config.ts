@@ -117,7 +117,7 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'skipped.operations': list('Operations to skip: c (insert), u (update), d (delete), t (truncate), or none.', {
     default: ['t'],
     check: (all: readonly string[]) =>
-      all.every((one) => /^(?:[cudt]|none)$/.test(one)) ? null : 'Use only c, u, d, t and none',
+      all.every((operation) => /^(?:[cudt]|none)$/.test(operation)) ? null : 'Use only c, u, d, t and none',
   }),
   'skip.messages.without.change': boolean('Whether to skip updates that change no captured column.', {
     default: false,
@@ -188,7 +188,7 @@ export function validateCaptureConfig(
   const overrides = 'snapshot.select.statement.overrides'
   const missing = config[overrides].find((table) => !isSet(`${overrides}.${table}`))
   if (missing !== undefined) problems[overrides] = `Set ${overrides}.${missing} to the query for this table`
-  for (const name of Object.keys(props).filter((one) => one.startsWith(`${overrides}.`))) {
+  for (const name of Object.keys(props).filter((key) => key.startsWith(`${overrides}.`))) {
     if (!config[overrides].includes(name.slice(overrides.length + 1))) problems[name] = `Add the table to ${overrides}`
   }
   return problems

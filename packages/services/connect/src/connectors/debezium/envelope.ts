@@ -119,12 +119,14 @@ export class CapturedTable {
     this.#context = context
     this.#topic = topicName([config['topic.prefix'], ...name], config['topic.delimiter'])
     const named = (kind: string): string => schemaName(`${this.#topic}.${kind}`, config['schema.name.adjustment.mode'])
-    const keyIndexes = keys.map((key) => columns.findIndex((column) => column?.name === key)).filter((at) => at >= 0)
-    const valueIndexes = [...values.keys()].filter((at) => values[at] !== null)
+    const keyIndexes = keys
+      .map((key) => columns.findIndex((column) => column?.name === key))
+      .filter((columnIndex) => columnIndex >= 0)
+    const valueIndexes = [...values.keys()].filter((columnIndex) => values[columnIndex] !== null)
     this.#keyReader =
       keyIndexes.length === 0 ? null : new RowReader(context, name, columns, keyIndexes, named('Key'), true)
     this.#valueReader = new RowReader(context, name, values, valueIndexes, named('Value'), false)
-    this.#unloggedKeyIndexes = keyIndexes.filter((at) => columns[at]!.lacksOldValue)
+    this.#unloggedKeyIndexes = keyIndexes.filter((columnIndex) => columns[columnIndex]!.lacksOldValue)
     const row = optional(this.#valueReader.schema)
     const fields = {
       before: row,
@@ -182,7 +184,7 @@ export class CapturedTable {
     if (after === null) return deletion()
     if (!isSent(op)) return []
     // With `REPLICA IDENTITY FULL`, the old row has the large values that have not changed.
-    const fullRow = after.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text))
+    const fullRow = after.map((text, index) => (text === undefined ? (before?.[index] ?? undefined) : text))
     const newKey = this.#keyReader?.read(fullRow) ?? null
     const oldKey = before === null || this.#missingKey(before) !== null ? newKey : this.#oldKey(before)
     if (!isDeepStrictEqual(oldKey, newKey)) {
@@ -200,7 +202,7 @@ export class CapturedTable {
   }
 
   #missingKey(before: TextRow): string | null {
-    const at = this.#unloggedKeyIndexes.find((one) => before[one] === null)
+    const at = this.#unloggedKeyIndexes.find((index) => before[index] === null)
     return at === undefined ? null : this.layout.names[at]!
   }
 

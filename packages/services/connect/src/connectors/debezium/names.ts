@@ -16,8 +16,8 @@ export function topicName(parts: readonly string[], delimiter: string): string {
 function adjustName(name: string, mode: string, hasDots: boolean): string {
   if (mode === 'none') return name
   // With avro_unicode, the underscore is the escape character, so it must be escaped too.
-  return name.replaceAll(/^\d|[^a-zA-Z\d]/g, (char, at: number) => {
-    if (char === '.' && hasDots && at > 0) return char
+  return name.replaceAll(/^\d|[^a-zA-Z\d]/g, (char, position: number) => {
+    if (char === '.' && hasDots && position > 0) return char
     if (mode === 'avro') return /\d/.test(char) ? `_${char}` : '_'
     const code = char.charCodeAt(0).toString(16)
     return `_u${code.length <= 2 ? '00' : ''}${code}`

@@ -9,8 +9,8 @@ export function splitPatterns(text: string): string[] {
 
 /** `a.b:x,y;a.c:z` becomes `a.b.x`, `a.b.y` and `a.c.z`. Returns null if the syntax is invalid. */
 export function parseKeyPatterns(text: string): string[] | null {
-  const tables = text.split(';').filter((one) => one.trim() !== '')
-  const pairs = tables.map((one) => one.split(':').map((part) => part.trim()))
+  const tables = text.split(';').filter((entry) => entry.trim() !== '')
+  const pairs = tables.map((table) => table.split(':').map((part) => part.trim()))
   if (pairs.some((pair) => pair.length !== 2 || pair.includes(''))) return null
   return pairs.flatMap(([table, columns]) => splitPatterns(columns!).map((column) => `(?:${table})\\.(?:${column})`))
 }

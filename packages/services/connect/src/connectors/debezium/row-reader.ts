@@ -30,9 +30,13 @@ export class RowReader {
     this.#context = context
     this.#table = table.join('.')
     this.#isKey = isKey
-    this.#fields = indexes.map((at) => ({ name: fieldName(columns[at]!.name, mode), at, column: columns[at]! }))
+    this.#fields = indexes.map((columnIndex) => ({
+      name: fieldName(columns[columnIndex]!.name, mode),
+      at: columnIndex,
+      column: columns[columnIndex]!,
+    }))
     const fields = this.#fields.map((field) => ({ name: field.name, schema: field.column.schema }))
-    const duplicate = fields.find((field, at) => fields.findIndex((other) => other.name === field.name) < at)
+    const duplicate = fields.find((field, index) => fields.findIndex((other) => other.name === field.name) < index)
     if (duplicate !== undefined) {
       throw new ConfigError(
         `two columns of ${this.#table} map to the field name ${duplicate.name}. Set field.name.adjustment.mode=avro_unicode`,

@@ -65,7 +65,7 @@ export class TableFilter {
   snapshotQuery(name: TableId): string | null {
     const { config, props } = this.#context
     const listed = config['snapshot.select.statement.overrides'].find(
-      (one) => normalizeName(one) === normalizeName(name.join('.')),
+      (candidate) => normalizeName(candidate) === normalizeName(name.join('.')),
     )
     return listed === undefined ? null : props[`snapshot.select.statement.overrides.${listed}`]!.replace(/;\s*$/, '')
   }

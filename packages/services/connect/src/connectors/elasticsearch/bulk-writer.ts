@@ -82,9 +82,9 @@ export class BulkWriter {
     if (docs.some(({ error }) => error !== undefined)) {
       docs = await this.#read(conflicts.map(({ operation, index }) => ({ ...operation.target, _index: index })))
     }
-    return conflicts.flatMap(({ operation }, at) => {
+    return conflicts.flatMap(({ operation }, index) => {
       const { target, source } = operation
-      const { _source: stored, error } = docs[at]!
+      const { _source: stored, error } = docs[index]!
       if (error !== undefined) throw new RetriableError(`an existing document cannot be read: ${error.reason}`)
       if (isDeepStrictEqual(stored, parseJson(source!))) return []
       return { ...operation, action: 'index', target: { ...target, _id: `${target._id}+${digestOf([source])}` } }

@@ -61,7 +61,8 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
   }),
   'topic.index.map': list('Maps topics to index names, as `TOPIC:INDEX` pairs.', {
     default: [],
-    check: (pairs: readonly string[]) => (pairs.every((one) => /^[^:]+:[^:]+$/.test(one)) ? null : 'Write TOPIC:INDEX'),
+    check: (pairs: readonly string[]) =>
+      pairs.every((pair) => /^[^:]+:[^:]+$/.test(pair)) ? null : 'Write TOPIC:INDEX',
   }),
   'key.ignore': boolean(
     'Whether to index each record as a separate document. Otherwise, the record key is the document id.',

@@ -41,14 +41,14 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
   'http.headers.authorization': password('The value of the `authorization` header.', { default: null }),
   'http.headers.additional': list('Additional headers, each as `NAME:VALUE`.', {
     default: [],
-    check: (all: readonly string[]) => (all.every((one) => /^[\w-]+:/.test(one)) ? null : 'Write NAME:VALUE'),
+    check: (all: readonly string[]) => (all.every((header) => /^[\w-]+:/.test(header)) ? null : 'Write NAME:VALUE'),
   }),
   'http.webhook.secret': password(
     'The secret for Standard Webhooks signatures. To rotate it, temporarily specify the old and new secrets, separated by a space.',
     {
       default: null,
       check: (text: string) =>
-        text.split(' ').every((one) => /^whsec_[A-Za-z\d+/]{32,}={0,2}$/.test(one))
+        text.split(' ').every((secret) => /^whsec_[A-Za-z\d+/]{32,}={0,2}$/.test(secret))
           ? null
           : 'Expected whsec_ followed by at least 24 random bytes as base64',
     },
@@ -66,7 +66,7 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
     {
       default: ['400', '413', '422', '500'],
       check: (all: readonly string[]) =>
-        all.every((one) => /^(?:[45]\d\d|timeout)$/.test(one) && one !== '429')
+        all.every((status) => /^(?:[45]\d\d|timeout)$/.test(status) && status !== '429')
           ? null
           : 'Expected statuses from 400 to 599 other than 429, or timeout',
     },

@@ -99,14 +99,14 @@ export class SchemaDraft {
     const parts: Sample[][] =
       schema === null
         ? [(value as unknown[]).map((item) => ({ schema, value: item }))]
-        : (kind === 'list' ? [schema.items!] : [schema.keys!, schema.values!]).map((one) => [{ schema: one }])
+        : (kind === 'list' ? [schema.items!] : [schema.keys!, schema.values!]).map((nested) => [{ schema: nested }])
     const before = type === null ? [] : childrenOf(type)
-    const [first, second] = parts.map((samples, at) => {
+    const [first, second] = parts.map((samples, index) => {
       // The keys of a map cannot change.
-      if (kind === 'map' && at === 0 && before[0] !== undefined) return before[0]
+      if (kind === 'map' && index === 0 && before[0] !== undefined) return before[0]
       return samples.reduce<Column | undefined>(
-        (one, next) => this.#widenColumn(one, '', next, true, depth),
-        before[at],
+        (sample, next) => this.#widenColumn(sample, '', next, true, depth),
+        before[index],
       )
     })
     if (first === undefined || (kind === 'map' && second === undefined)) return type
@@ -138,7 +138,7 @@ export class SchemaDraft {
       for (const [key, column] of missing) columns.set(key, this.#makeOptional(column))
     }
     const after = [...columns.values()]
-    return after.every((column, at) => column === before[at]) ? before : after
+    return after.every((column, index) => column === before[index]) ? before : after
   }
 
   #widenColumn(

@@ -49,7 +49,7 @@ export async function writeDataFile(
 ): Promise<DataFile> {
   const { ByteWriter, ParquetWriter } = await import('hyparquet-writer')
   const codecName = codec ?? table.properties['write.parquet.compression-codec'] ?? 'zstd'
-  const known = CODECS.find((one) => one === codecName.toUpperCase())
+  const known = CODECS.find((codec) => codec === codecName.toUpperCase())
   if (known === undefined || (table.properties['write.format.default'] ?? 'parquet').toLowerCase() !== 'parquet') {
     throw new ConfigError(
       `${table.name} requires an unsupported file format. The sink writes Parquet with zstd, snappy, gzip or no compression`,
@@ -132,7 +132,7 @@ function truncateUpperBound(value: string | Uint8Array, length: number): Value |
   const start = truncateValue(value, length)
   if (start.length === value.length) return value
   const isText = typeof start === 'string'
-  const units = isText ? Array.from(start, (one) => one.codePointAt(0)!) : [...start]
+  const units = isText ? Array.from(start, (character) => character.codePointAt(0)!) : [...start]
   const last = units.findLastIndex((unit) => unit < (isText ? 0x10ffff : 0xff))
   if (last === -1) return null
   // Skip the surrogate range.

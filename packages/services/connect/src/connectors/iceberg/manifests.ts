@@ -106,10 +106,14 @@ export class ManifestFormat {
       'format-version': '2',
       content: 'data',
     }
-    const partition = this.partitioners.map((one) => {
-      const { avro } = primitiveOf(one.type)
+    const partition = this.partitioners.map((partitioner) => {
+      const { avro } = primitiveOf(partitioner.type)
       const isFixed = typeof avro !== 'string' && avro['type'] === 'fixed'
-      return optional(one['field-id'], avroName(one.name), isFixed ? { ...avro, name: `f${one['field-id']}` } : avro)
+      return optional(
+        partitioner['field-id'],
+        avroName(partitioner.name),
+        isFixed ? { ...avro, name: `f${partitioner['field-id']}` } : avro,
+      )
     })
     const dataFile = record('r2', [
       field(134, 'content', 'int'),
@@ -138,8 +142,8 @@ export class ManifestFormat {
 
   add(snapshot: NewSnapshot, files: readonly PartitionFile[]): Promise<Manifest> {
     const entries = files.map(({ file, partition: values }) => {
-      const partition = this.partitioners.map(({ name, type }, at) => {
-        const value = values[at] ?? null
+      const partition = this.partitioners.map(({ name, type }, index) => {
+        const value = values[index] ?? null
         const decimal = decimalOf(type)
         return [
           avroName(name),
@@ -189,7 +193,7 @@ export class ManifestFormat {
       }
     })
     if (entries.length === 0) return manifests
-    return [await this.#write(snapshot, entries), ...manifests.filter((one) => !replaced.has(one))]
+    return [await this.#write(snapshot, entries), ...manifests.filter((manifest) => !replaced.has(manifest))]
   }
 
   /** All entries have the same status. */
@@ -201,9 +205,11 @@ export class ManifestFormat {
     const isAdded = entries[0]!.status === ADDED
     const partitions = this.partitioners.map(({ name, type }) => {
       const values = entries.map(({ data_file }) => data_file.partition[avroName(name)] as Value | Decimal | null)
-      const { nulls, nans, lower, upper } = rangeOf(values.map((one) => (one instanceof Decimal ? one.unscaled : one)))
-      const [lower_bound, upper_bound] = [lower, upper].map((one) =>
-        one === null ? null : primitiveOf(type).bytes(one),
+      const { nulls, nans, lower, upper } = rangeOf(
+        values.map((value) => (value instanceof Decimal ? value.unscaled : value)),
+      )
+      const [lower_bound, upper_bound] = [lower, upper].map((bound) =>
+        bound === null ? null : primitiveOf(type).bytes(bound),
       )
       return { contains_null: nulls > 0, contains_nan: nans > 0, lower_bound, upper_bound }
     })
@@ -213,7 +219,7 @@ export class ManifestFormat {
       partition_spec_id: this.#specId,
       content: 0,
       sequence_number: sequenceNumber,
-      min_sequence_number: entries.reduce((min, one) => Math.min(min, one.sequence_number ?? min), sequenceNumber),
+      min_sequence_number: entries.reduce((min, entry) => Math.min(min, entry.sequence_number ?? min), sequenceNumber),
       added_snapshot_id: id,
       added_files_count: isAdded ? entries.length : 0,
       existing_files_count: isAdded ? 0 : entries.length,
@@ -247,15 +253,15 @@ export async function readManifestList(storage: Storage, path: string): Promise<
   // Writers agree on field ids, but not on field names.
   const { fields = [] } = JSON.parse(schema) as { fields?: readonly Fields[] }
   const names = LIST_FIELDS.flatMap((readerField) => {
-    const writerField = fields.find((one) => one['field-id'] === readerField['field-id'])
+    const writerField = fields.find((field) => field['field-id'] === readerField['field-id'])
     return writerField === undefined ? [] : [[readerField['name'] as string, writerField['name'] as string] as const]
   })
   if (names[0]?.[0] !== 'manifest_path') throw new Error(`${path} is not a manifest list`)
   // Format version 1 did not have these.
   const defaults = { content: 0, sequence_number: 0, min_sequence_number: 0 }
   return (records as Fields[]).map(
-    (one) =>
-      ({ ...defaults, ...Object.fromEntries(names.map(([to, from]) => [to, one[from]])) }) as unknown as Manifest,
+    (record) =>
+      ({ ...defaults, ...Object.fromEntries(names.map(([to, from]) => [to, record[from]])) }) as unknown as Manifest,
   )
 }
 
@@ -273,7 +279,7 @@ async function writeFile(
   header: Properties,
 ): Promise<number> {
   const type = parseAvro(schema)
-  const encoded = records.map((one) => encodeAvro(type, one))
+  const encoded = records.map((record) => encodeAvro(type, record))
   const bytes = await writeContainer(schema, encoded, 'deflate', header)
   written.push(path)
   await storage.put(path, bytes)
@@ -282,5 +288,7 @@ async function writeFile(
 
 /** Escapes as Iceberg's Java library does. */
 function avroName(name: string): string {
-  return name.replaceAll(/\W/g, (one) => `_x${one.charCodeAt(0).toString(16).toUpperCase()}`).replace(/^\d/, '_$&')
+  return name
+    .replaceAll(/\W/g, (character) => `_x${character.charCodeAt(0).toString(16).toUpperCase()}`)
+    .replace(/^\d/, '_$&')
 }

@@ -160,8 +160,8 @@ export function parseTable(name: string, body: unknown): Table {
   const { success, output, issues } = v.safeParse(response, body, { abortEarly: true })
   if (!success) throw new Error(`the table ${name} cannot be used: ${v.getDotPath(issues[0])}: ${issues[0].message}`)
   const found: Metadata = output.metadata
-  const schema = found.schemas.find((one) => one['schema-id'] === found['current-schema-id'])
-  const spec = found['partition-specs'].find((one) => one['spec-id'] === found['default-spec-id'])?.fields
+  const schema = found.schemas.find((candidate) => candidate['schema-id'] === found['current-schema-id'])
+  const spec = found['partition-specs'].find((candidate) => candidate['spec-id'] === found['default-spec-id'])?.fields
   if (schema === undefined || spec === undefined) {
     throw new Error(`the table ${name} is missing its current schema or partition spec`)
   }
@@ -177,7 +177,7 @@ export function parseTable(name: string, body: unknown): Table {
 export function headOf(table: Table, branch: string): Snapshot | undefined {
   if (!Object.hasOwn(table.refs, branch)) return undefined
   const ref = table.refs[branch]!
-  const head = table.snapshots.find((one) => one['snapshot-id'] === ref['snapshot-id'])
+  const head = table.snapshots.find((snapshot) => snapshot['snapshot-id'] === ref['snapshot-id'])
   if (head === undefined || ref.type !== 'branch') throw new Error(`${branch} of ${table.name} is not a valid branch`)
   return head
 }

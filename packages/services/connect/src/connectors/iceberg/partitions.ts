@@ -38,7 +38,7 @@ export function readPartitionBy(text: string): { column: string; transform: stri
 /** The schema and spec of a new table. A string or a long with a temporal transform becomes a timestamp. */
 export function buildPartitionSpec(draft: TableSchema, partitionBy: string): [TableSchema, PartitionField[]] {
   let schema = draft
-  const spec = readPartitionBy(partitionBy).map(({ column, transform }, at) => {
+  const spec = readPartitionBy(partitionBy).map(({ column, transform }, index) => {
     const leaf = leavesOf(schema).find(({ path }) => path.join('.') === column)
     if (leaf === undefined) throw new ConfigError(`the first records have no partition field ${column}`)
     if (TEMPORAL_TRANSFORM.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
@@ -47,7 +47,7 @@ export function buildPartitionSpec(draft: TableSchema, partitionBy: string): [Ta
       transformOf(transform, leaf.type)
     }
     const suffix = transform === 'identity' ? '' : `_${transform.replace(/(ate)?\[.*/, '')}`
-    return { 'source-id': leaf.id, 'field-id': FIRST_FIELD_ID + at, name: column + suffix, transform }
+    return { 'source-id': leaf.id, 'field-id': FIRST_FIELD_ID + index, name: column + suffix, transform }
   })
   return [schema, spec]
 }

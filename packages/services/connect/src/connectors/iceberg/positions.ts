@@ -53,8 +53,12 @@ export function positionsOf(table: Table, property: string): Positions {
 }
 
 /** Whether a record of the same log precedes the position. One with a higher epoch has replaced a truncated record. */
-export function covers(at: Position | undefined, record: Pick<Position, 'offset' | 'leaderEpoch'>): boolean {
-  return at !== undefined && record.offset < at.offset && (record.leaderEpoch ?? -1) <= (at.leaderEpoch ?? Infinity)
+export function covers(position: Position | undefined, record: Pick<Position, 'offset' | 'leaderEpoch'>): boolean {
+  return (
+    position !== undefined &&
+    record.offset < position.offset &&
+    (record.leaderEpoch ?? -1) <= (position.leaderEpoch ?? Infinity)
+  )
 }
 
 /** Combines two positions in one log. After a truncation, the later one can have the lower offset. */

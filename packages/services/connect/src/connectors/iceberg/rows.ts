@@ -59,7 +59,7 @@ export function rowReader(
             }))
           : undefined
     }
-    const columnIndexes = new Map(columns.map(({ name }, at) => [keyOf(name), at]))
+    const columnIndexes = new Map(columns.map(({ name }, index) => [keyOf(name), index]))
     return (value, schema) => {
       if (!isFields(value)) return undefined
       const schemas: Schema[] = []
@@ -76,7 +76,7 @@ export function rowReader(
         else throw new DataError(`two fields map to the column ${below}${columns[at]!.name}`)
       }
       return Object.fromEntries(
-        columns.map(({ name }, at) => [name, converters[at]!(given[at], schemas[at] ?? schema?.values)]),
+        columns.map(({ name }, index) => [name, converters[index]!(given[index], schemas[index] ?? schema?.values)]),
       )
     }
   }

@@ -88,14 +88,14 @@ export function maxSnapshotAgeMs(table: Table): number {
 export async function expire(catalog: Catalog, storage: Storage, table: Table, nowMs: number): Promise<void> {
   if (table.properties['gc.enabled']?.toLowerCase() === 'false') return
   const retained = retainedSnapshots(table, nowMs)
-  const expired = table.snapshots.filter((one) => !retained.has(one['snapshot-id']))
+  const expired = table.snapshots.filter((snapshot) => !retained.has(snapshot['snapshot-id']))
   if (expired.length === 0) return
   const requirements = Object.entries(table.refs).map(([ref, { 'snapshot-id': id }]) => ({
     type: 'assert-ref-snapshot-id',
     ref,
     'snapshot-id': id,
   }))
-  const update = { action: 'remove-snapshots', 'snapshot-ids': expired.map((one) => one['snapshot-id']) }
+  const update = { action: 'remove-snapshots', 'snapshot-ids': expired.map((snapshot) => snapshot['snapshot-id']) }
   if (!(await catalog.commit(table, requirements, [update]))) return
   const after = await catalog.load(table.name)
   if (after?.['table-uuid'] !== table['table-uuid']) return
@@ -114,8 +114,8 @@ export async function expire(catalog: Catalog, storage: Storage, table: Table, n
 }
 
 function retainedSnapshots(table: Table, nowMs: number): ReadonlySet<Long> {
-  const byId = new Map(table.snapshots.map((one) => [one['snapshot-id'], one]))
-  const isYoung = (one: Snapshot, maxAgeMs: Long): boolean => nowMs - one['timestamp-ms'] <= maxAgeMs
+  const byId = new Map(table.snapshots.map((snapshot) => [snapshot['snapshot-id'], snapshot]))
+  const isYoung = (snapshot: Snapshot, maxAgeMs: Long): boolean => nowMs - snapshot['timestamp-ms'] <= maxAgeMs
   const retained = new Set<Long>()
   for (const one of table.snapshots) {
     if (isYoung(one, maxSnapshotAgeMs(table))) retained.add(one['snapshot-id'])

@@ -262,7 +262,7 @@ export class TableWriter {
         await this.#create(draft.schema)
         continue
       }
-      const id = table.schemas.reduce((max, one) => Math.max(max, one['schema-id']), 0) + 1
+      const id = table.schemas.reduce((max, schema) => Math.max(max, schema['schema-id']), 0) + 1
       await catalog.commit(
         table,
         [

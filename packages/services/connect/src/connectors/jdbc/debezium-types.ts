@@ -65,8 +65,8 @@ const CONVERSIONS: Readonly<Record<string, Conversion>> = {
 export function plainCell(cell: Cell): Cell {
   const { column, schema, value } = cell
   if (schema?.type === 'array') {
-    const item = (one: unknown): Cell => plainCell({ column, schema: schema.items!, value: one ?? null })
-    const items = value === null ? null : itemsOf(value).map((one) => item(one).value)
+    const item = (element: unknown): Cell => plainCell({ column, schema: schema.items!, value: element ?? null })
+    const items = value === null ? null : itemsOf(value).map((element) => item(element).value)
     return { column, schema: { ...schema, items: item(null).schema! }, value: items }
   }
   const name = schema?.name?.replace(/^io\.debezium\./, '') ?? ''
@@ -88,5 +88,5 @@ export function isUnavailable({ value }: Cell): boolean {
   if (value instanceof Uint8Array) return PLACEHOLDER_BYTES.equals(value)
   if (!Array.isArray(value)) return value === PLACEHOLDER
   if (value.length === 1) return isUnavailable({ column: '', schema: null, value: value[0] })
-  return value.length === PLACEHOLDER.length && value.every((one, at) => one === PLACEHOLDER_BYTES[at])
+  return value.length === PLACEHOLDER.length && value.every((byte, index) => byte === PLACEHOLDER_BYTES[index])
 }

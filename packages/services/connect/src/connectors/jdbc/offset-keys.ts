@@ -12,7 +12,7 @@ import { statementOf } from './sink-sql.ts'
 export async function isReplayedRow(database: Database, row: SinkRow): Promise<boolean> {
   const { table, keys, nonKeyCells } = row
   const columns = [...keys, ...(nonKeyCells ?? [])].map(({ column }) => quoteIdentifier(column))
-  const conditions = keys.map(({ column }, at) => `${quoteIdentifier(column)} = $${at + 1}`)
+  const conditions = keys.map(({ column }, index) => `${quoteIdentifier(column)} = $${index + 1}`)
   const select = `SELECT ${columns.join(', ')} FROM ${database.table(table)} WHERE ${conditions.join(' AND ')}${database.rowLock}`
   const values = keys.map(({ value }) => value as string | number)
   const before = await database.query(select, values)

@@ -52,7 +52,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   }),
   'topics.to.tables.mapping': list('Maps topics to table names, as `TOPIC:TABLE` pairs.', {
     default: [],
-    check: (all: readonly string[]) => (all.every((one) => /^[^:]+:./.test(one)) ? null : 'Write TOPIC:TABLE'),
+    check: (all: readonly string[]) => (all.every((mapping) => /^[^:]+:./.test(mapping)) ? null : 'Write TOPIC:TABLE'),
   }),
   'quote.sql.identifiers': mode('When to quote identifiers. With never, PostgreSQL names are folded to lowercase.', [
     'always',

@@ -85,7 +85,7 @@ function positionOf({ topic, partition, offset }: SinkRecord, columns: readonly 
     { value: partition, schema: { type: 'int32' } },
     { value: offset, schema: { type: 'int64' } },
   ] as const
-  return cells.map((cell, at) => ({ column: columns[at]!, ...cell }))
+  return cells.map((cell, index) => ({ column: columns[index]!, ...cell }))
 }
 
 function pickKeyCells(cells: readonly Cell[], { names, prefix }: KeyRule, part: string): readonly Cell[] {

@@ -67,7 +67,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   'table.types': list(`The table types to read if table.whitelist is unset. Any of ${TABLE_TYPES.join(', ')}.`, {
     default: ['TABLE'],
     check: (all: readonly string[]) =>
-      all.every((one) => TABLE_TYPES.includes(one.toUpperCase())) ? null : `Use only ${TABLE_TYPES.join(', ')}`,
+      all.every((type) => TABLE_TYPES.includes(type.toUpperCase())) ? null : `Use only ${TABLE_TYPES.join(', ')}`,
   }),
   'table.poll.interval.ms': long('How often the connector looks for new and dropped tables.', { default: 60_000 }),
   tables: list('The tables assigned to a task. Set by Apache Kafka workers.', { default: [], importance: 'LOW' }),

@@ -68,7 +68,7 @@ export class Position {
     if (id !== null) this.#lastId = String(valueOf(id) as string | bigint)
     const counted = id === null ? {} : { incrementing: numberOf(this.#lastId) }
     if (times.length === 0) return counted
-    const column = times.find((one) => valueOf(one) !== null)!
+    const column = times.find((time) => valueOf(time) !== null)!
     const time = toInstant(column, valueOf(column), this.#zone)
     if (time !== this.#lastTime) this.#completedTime = this.#lastTime
     this.#lastTime = time

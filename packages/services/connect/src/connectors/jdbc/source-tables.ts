@@ -6,7 +6,7 @@ import { parseMapping, type SourceConfig } from './source-config.ts'
 
 /** The names by which settings can refer to a table. The first is used in its offset. */
 export function namesOf({ catalog, schema, name }: ListedTable): readonly string[] {
-  return [[schema, name], [catalog, schema, name], [name]].map((parts) => parts.filter((one) => one !== '').join('.'))
+  return [[schema, name], [catalog, schema, name], [name]].map((parts) => parts.filter((part) => part !== '').join('.'))
 }
 
 function isLike(pattern: string, name: string): boolean {

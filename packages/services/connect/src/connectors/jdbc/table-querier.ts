@@ -122,7 +122,8 @@ export class TableQuerier {
     if (config['db.timezone'] !== 'UTC' && new Set(times.map(({ time }) => time)).size > 1) {
       throw new ConfigError(`with db.timezone, the timestamp columns of ${label} must have the same type`)
     }
-    const allowsNull = ({ name }: Column): boolean => declared.some((one) => one.name === name && !one.isRequired)
+    const allowsNull = ({ name }: Column): boolean =>
+      declared.some((column) => column.name === name && !column.isRequired)
     if ((id !== null && allowsNull(id)) || (times.length > 0 && times.every(allowsNull))) {
       const reason = `the incrementing or timestamp columns of ${label} allow NULL`
       if (config['validate.non.null']) {
@@ -141,7 +142,7 @@ export class TableQuerier {
     const topic = config['topic.prefix'] + (this.#table?.name ?? '')
     return rows.map((row) => {
       const value = Object.fromEntries(
-        mapped.map(({ name, read }, at) => [name, row[at] === null ? null : read(row[at])]),
+        mapped.map(({ name, read }, index) => [name, row[index] === null ? null : read(row[index])]),
       )
       return { topic, value, valueSchema, source: this.#source, offset: position.after(columns, row) }
     })
@@ -151,7 +152,8 @@ export class TableQuerier {
 /** The configured name may differ in case, or be qualified with a table alias. */
 function columnNamed(columns: readonly Column[], name: string, label: string): Column {
   const short = name.slice(name.lastIndexOf('.') + 1).toLowerCase()
-  const found = columns.find((one) => one.name === name) ?? columns.find((one) => one.name.toLowerCase() === short)
+  const found =
+    columns.find((column) => column.name === name) ?? columns.find((column) => column.name.toLowerCase() === short)
   if (found === undefined) throw new ConfigError(`${label} has no column ${name}`)
   return found
 }

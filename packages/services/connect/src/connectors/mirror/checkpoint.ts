@@ -46,7 +46,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
       // Connect, registry and share groups have no consumer offsets.
       const names = all
         .filter(({ protocolType }) => /^(consumer|streams|)$/.test(protocolType))
-        .map((one) => one.groupId)
+        .map((group) => group.groupId)
       return assignRoundRobin(ASSIGNED_GROUPS_CONFIG, names.filter(isIncluded).map(escapeGroup).sort(), maxTasks)
     }
     const refresh = intervalMs(config, 'refresh.groups')
@@ -76,11 +76,11 @@ async function* checkpoints(context: Context): AsyncIterable<readonly SourceReco
   const intervals = { emit: intervalMs(config, 'emit.checkpoints'), commit: intervalMs(config, 'sync.group.offsets') }
   for await (const due of dueJobs(clock, signal, intervals)) {
     if (due.has('emit')) {
-      yield (await groups.translate()).map((one) => ({
+      yield (await groups.translate()).map((checkpoint) => ({
         ...AS_BYTES,
-        ...writeCheckpoint(one),
+        ...writeCheckpoint(checkpoint),
         topic: checkpointsTopic(config),
-        source: { group: one.group, topic: one.topic, partition: one.partition },
+        source: { group: checkpoint.group, topic: checkpoint.topic, partition: checkpoint.partition },
       }))
     }
     if (due.has('commit')) await groups.commit()
@@ -155,8 +155,10 @@ class GroupOffsetTranslator {
     const active = new Set(succeeded.filter(({ members }) => members.length > 0).map(({ groupId }) => groupId))
     await this.#forEachGroup('target', async (group, last) => {
       if (last.size === 0 || active.has(group)) return
-      const now = new Map((await groups.committed(group, call)).map((one) => [keyOf(one), one.offset]))
-      const ahead = [...last.values()].filter((one) => one.downstream > (now.get(keyOf(one)) ?? -1))
+      const now = new Map((await groups.committed(group, call)).map((commit) => [keyOf(commit), commit.offset]))
+      const ahead = [...last.values()].filter(
+        (checkpoint) => checkpoint.downstream > (now.get(keyOf(checkpoint)) ?? -1),
+      )
       const offsets = ahead.map(({ topic, partition, downstream, metadata }) => ({
         topic,
         partition,

@@ -48,7 +48,7 @@ export async function* chunksOf(
         continue
       }
       const chunk = take(pending, limit)
-      const bytes = chunk.reduce((all, one) => all + one.bytes, 0)
+      const bytes = chunk.reduce((all, record) => all + record.bytes, 0)
       state.bytes -= bytes
       if (state.bytes <= MAX_CHUNK_BYTES) {
         state.taken.resolve()

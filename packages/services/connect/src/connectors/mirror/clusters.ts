@@ -131,7 +131,7 @@ export class Clusters {
       )
     } catch (error) {
       if (error instanceof KafkaError && error.code === 'TOPIC_ALREADY_EXISTS') return
-      if ((await topics.list(this.call)).some((one) => one.name === name)) return
+      if ((await topics.list(this.call)).some((topic) => topic.name === name)) return
       throw new Error(`${name} cannot be created in the ${side}: ${(error as Error).message}`, { cause: error })
     }
   }

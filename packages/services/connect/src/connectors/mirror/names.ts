@@ -5,8 +5,9 @@ import type { CopyConfig, FlowConfig, TopicsConfig } from './settings.ts'
 export const HEARTBEATS = 'heartbeats'
 
 export function filterOf(include: readonly string[], exclude: readonly string[] = []): (name: string) => boolean {
-  const [included, excluded] = [include, exclude].map((sources) => sources.map((one) => Pattern.ofConfig(one)))
-  return (name) => included!.some((one) => one.matches(name)) && !excluded!.some((one) => one.matches(name))
+  const [included, excluded] = [include, exclude].map((sources) => sources.map((source) => Pattern.ofConfig(source)))
+  return (name) =>
+    included!.some((pattern) => pattern.matches(name)) && !excluded!.some((pattern) => pattern.matches(name))
 }
 
 /** The target name of a source topic. Heartbeat topics are always prefixed, to record their path. */

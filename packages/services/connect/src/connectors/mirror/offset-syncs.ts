@@ -113,7 +113,7 @@ export class OffsetSyncs {
     // The target has lost records, which invalidates all earlier runs.
     if ((runs.at(-1)?.downstream ?? -1) >= firstCopy) runs = []
     runs.push({ upstream, downstream, count })
-    if (runs.length > MAX_RUNS) runs = runs.filter((_, at) => at % 2 === 0 || at > MAX_RUNS / 2)
+    if (runs.length > MAX_RUNS) runs = runs.filter((_, index) => index % 2 === 0 || index > MAX_RUNS / 2)
     this.#runs.set(keyOf(sync), runs)
     this.#positions.set(keyOf(sync), sync.position)
   }

@@ -75,11 +75,11 @@ export class RemoteTopics {
         targets
           .get(name)!
           .filter(({ source }) => source === 'topic')
-          .map((one) => [one.name, one.value]),
+          .map((target) => [target.name, target.value]),
       )
       const desired = this.#desiredConfigs(entries)
       const set = Object.fromEntries(Object.entries(desired).filter(([key, value]) => own.get(key) !== value))
-      const reset = entries.map((one) => one.name).filter((key) => own.has(key) && !(key in desired))
+      const reset = entries.map((entry) => entry.name).filter((key) => own.has(key) && !(key in desired))
       if (Object.keys(set).length + reset.length === 0) continue
       await this.#tryOrWarn(message, name, configs.change({ type: 'topic', name }, { set, reset }, this.#clusters.call))
     }

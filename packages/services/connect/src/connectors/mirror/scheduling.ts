@@ -23,7 +23,7 @@ export async function* dueJobs<N extends string>(
 export function assignRoundRobin(name: string, items: readonly string[], maxTasks: number): Props[] {
   const count = Math.min(maxTasks, items.length)
   return Array.from({ length: count }, (_, task) => ({
-    [name]: items.filter((_item, at) => at % count === task).join(','),
+    [name]: items.filter((_item, index) => index % count === task).join(','),
     'task.index': String(task),
   }))
 }

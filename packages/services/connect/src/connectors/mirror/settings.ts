@@ -186,7 +186,7 @@ const clientSettings = ROLES.flatMap((role): OtherSettings[] => {
     implemented(`Settings for the connector's own ${role} client. They work like the task client settings.`, [
       ...inAll([...CONNECTION, ...tuned.filter((name) => !GROUP_SETTINGS.test(name))]),
     ]),
-    ...others.filter(({ use }) => use === 'refused').map((one) => ({ ...one, names: inAll(one.names) })),
+    ...others.filter(({ use }) => use === 'refused').map((setting) => ({ ...setting, names: inAll(setting.names) })),
     noEffect(
       'The client manages these settings automatically.',
       inAll([

@@ -67,7 +67,7 @@ async function createSyncWriter(context: Context, clusters: Clusters): Promise<O
   const topic = offsetSyncsTopic(config)
   let hasFailed = false
   return new OffsetSyncWriter(clock, config['offset.lag.max'], (syncs) => {
-    const records = syncs.map((one) => ({ ...writeOffsetSync(one), partition: 0 }))
+    const records = syncs.map((sync) => ({ ...writeOffsetSync(sync), partition: 0 }))
     producer.sendBatch(topic, records).then(
       () => (hasFailed = false),
       ({ message: reason }: Error) => {
@@ -107,7 +107,7 @@ class MirrorSourceTask {
     const ends = await partial(offsets.list(all, 'end', this.#clusters.call))
     const [failure] = [...starts.failed.values(), ...ends.failed.values()]
     reportRetry(failure === undefined ? null : `failed to read a source partition: ${failure.message}`)
-    const endOf = new Map(ends.succeeded.map((one) => [keyOf(one), one.offset]))
+    const endOf = new Map(ends.succeeded.map((end) => [keyOf(end), end.offset]))
     const { autoOffsetReset = 'earliest' } = this.#clusters.fetchOptions('source')
     const [states, gaps]: [PartitionState[], Chunk[number][]] = [[], []]
     for (const { offset: start, ...from } of starts.succeeded) {
@@ -197,7 +197,7 @@ class MirrorSourceTask {
       })
     try {
       for await (const chunk of chunksOf(clock, run, stop)) {
-        yield chunk.map((one) => this.#toRawRecords(one))
+        yield chunk.map((entry) => this.#toRawRecords(entry))
       }
     } finally {
       timer?.cancel()

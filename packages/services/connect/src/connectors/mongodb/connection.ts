@@ -55,7 +55,7 @@ export function isRetriable(
   const { errorResponse } = error as { readonly errorResponse?: unknown }
   // A bulk write wraps network errors.
   const isUnreachable = [error, errorResponse].some(
-    (one) => one instanceof MongoNetworkError || one instanceof MongoServerSelectionError,
+    (cause) => cause instanceof MongoNetworkError || cause instanceof MongoServerSelectionError,
   )
   const labels = error instanceof MongoError ? error.errorLabels : []
   return isUnreachable || labels.includes('RetryableWriteError') || labels.includes('ResumableChangeStreamError')

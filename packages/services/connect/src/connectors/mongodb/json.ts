@@ -8,7 +8,7 @@ export type Formatter = (typeof FORMATTERS)[number]
 
 /** Numbers and dates must have the types that `decodeDocument` returns. */
 export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): string {
-  const inner = (one: unknown): string => jsonOf(driver, one, formatter)
+  const inner = (item: unknown): string => jsonOf(driver, item, formatter)
   if (Array.isArray(value)) return `[${value.map(inner).join(', ')}]`
   if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null)
   if (value instanceof driver.Double) return doubleOf(value.value, formatter)

@@ -46,7 +46,10 @@ const REFUSED_BY_SINK: readonly OtherSettings[] = [
 
 export const otherMongoSinkSettings: readonly OtherSettings[] = [
   ...SHARED,
-  ...REFUSED_BY_SINK.map((one) => ({ ...one, names: one.names.flatMap((name) => [name, `topic.override.*.${name}`]) })),
+  ...REFUSED_BY_SINK.map((setting) => ({
+    ...setting,
+    names: setting.names.flatMap((name) => [name, `topic.override.*.${name}`]),
+  })),
   implemented('`topic.override.TOPIC.SETTING` changes a setting for one topic.', ['topic.override.*']),
   noEffect('The sink writes in order, without rate limiting. `consumer.override.max.poll.records` limits a batch.', [
     'max.batch.size',

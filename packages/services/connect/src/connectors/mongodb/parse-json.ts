@@ -34,7 +34,7 @@ export function parseDocuments(driver: Driver, text: string): unknown {
 }
 
 function revive(driver: Driver, json: unknown): unknown {
-  if (Array.isArray(json)) return json.map((one) => revive(driver, one))
+  if (Array.isArray(json)) return json.map((item) => revive(driver, item))
   if (!isFields(json) || json instanceof driver.BSON.BSONValue) return json
   const fields = new Map(Object.entries(json).map(([name, one]) => [name.slice(1), revive(driver, one)]))
   const [first = ''] = fields.keys()

@@ -142,7 +142,9 @@ class ChangeReader {
         .collection(coll)
         .aggregate<Uint8Array>(stages, { raw: true, batchSize: config['poll.max.batch.size'] })
       while (await cursor.hasNext()) {
-        yield cursor.readBufferedDocuments().map((one) => this.#records.record(decodeDocument(this.#driver, one), true))
+        yield cursor
+          .readBufferedDocuments()
+          .map((document) => this.#records.record(decodeDocument(this.#driver, document), true))
       }
     }
   }

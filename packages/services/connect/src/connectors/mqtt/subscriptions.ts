@@ -18,7 +18,7 @@ export class Subscriptions {
     const stored = offsetOf(SOURCE)?.['filters']
     this.#filters = filters
     this.#onChange = onChange
-    this.#obsolete = typeof stored === 'string' ? stored.split(',').filter((one) => !filters.includes(one)) : []
+    this.#obsolete = typeof stored === 'string' ? stored.split(',').filter((filter) => !filters.includes(filter)) : []
   }
 
   /** Does not wait: responses can be queued behind messages of a resumed session, which must be consumed first. */

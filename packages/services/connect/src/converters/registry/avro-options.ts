@@ -35,5 +35,5 @@ export function withFullNames(schema: Schema): Typed {
 
 function hasUnion({ name, fields = [], items, values }: Schema): boolean {
   const inner = [items, values, ...fields.map(({ schema }) => schema)]
-  return name === UNION || inner.some((one) => one !== undefined && hasUnion(one))
+  return name === UNION || inner.some((nested) => nested !== undefined && hasUnion(nested))
 }

@@ -52,7 +52,7 @@ function protobufFormat(nulls: Nulls): Format {
       const { name } = protoOf(schema, nulls)
       // A file that somebody else has registered may have several messages.
       const at = Math.max(
-        parsed.file.messageType.findIndex((one) => one.name === name),
+        parsed.file.messageType.findIndex((message) => message.name === name),
         0,
       )
       return {

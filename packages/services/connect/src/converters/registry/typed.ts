@@ -72,7 +72,9 @@ function structOf(type: DataType & { readonly kind: 'struct' | 'union' }, refine
   const branches = type.source.branches.filter(({ kind }) => kind !== 'null')
   const readUnion = (value: unknown): Fields => {
     const [chosen, inner] = selectBranch(type.source, value)
-    return Object.fromEntries(fields.map(({ name, read }, at) => [name, branches[at] === chosen ? read(inner) : null]))
+    return Object.fromEntries(
+      fields.map(({ name, read }, index) => [name, branches[index] === chosen ? read(inner) : null]),
+    )
   }
   return { schema, read: readUnion }
 }

@@ -42,7 +42,7 @@ export const outboxConfig: ConfigDefOf<OutboxConfig> = {
     {
       default: [],
       check: (all: readonly string[]) =>
-        all.every((one) => /^[^:]+:(header|envelope|partition)(:[^:]+)?$/i.test(one))
+        all.every((placement) => /^[^:]+:(header|envelope|partition)(:[^:]+)?$/i.test(placement))
           ? null
           : 'Expected COLUMN:PLACE or COLUMN:PLACE:NAME, where PLACE is header, envelope or partition',
     },

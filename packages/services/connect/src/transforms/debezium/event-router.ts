@@ -82,8 +82,8 @@ class EventRouter {
       config['table.field.additional.missing'] === 'error' && config['table.fields.additional.error.on.missing']
     const fieldsPlacedIn = (placement: string): { key: string; data: Data }[] =>
       this.#additionalFields
-        .filter((one) => one.placement === placement && (isStrict || fieldOf(table, one.column) !== undefined))
-        .map((one) => ({ key: one.name, data: column(one.column) }))
+        .filter((field) => field.placement === placement && (isStrict || fieldOf(table, field.column) !== undefined))
+        .map((field) => ({ key: field.name, data: column(field.column) }))
     const aggregate = column(config['route.by.field']).value
     if (typeof aggregate !== 'string') {
       throw new DataError(`the column ${config['route.by.field']} must contain a string`)
@@ -129,7 +129,7 @@ class EventRouter {
   }
 
   #intern(schema: Schema): Schema {
-    const text = JSON.stringify(schema, (_key, one: unknown) => (typeof one === 'bigint' ? String(one) : one))
+    const text = JSON.stringify(schema, (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value))
     return this.#schemas.getOrCompute(text, () => schema)
   }
 }

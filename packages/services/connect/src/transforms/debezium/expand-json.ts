@@ -62,13 +62,13 @@ function arrayOf(json: readonly unknown[], name: string, config: OutboxConfig): 
     return isKept ? typed('array', [], { items: { type: 'string', optional: true } }) : null
   }
   // In Debezium, the structs in an array of arrays have no name.
-  const items = json.map((one) => dataOf(one, Array.isArray(one) ? '' : name, config))
-  if (items.some((one, at) => one === null && json[at] !== null)) {
+  const items = json.map((item) => dataOf(item, Array.isArray(item) ? '' : name, config))
+  if (items.some((item, index) => item === null && json[index] !== null)) {
     throw new DataError('an array contains an empty array')
   }
-  const schemas = items.flatMap((one) => one?.schema ?? [])
+  const schemas = items.flatMap((item) => item?.schema ?? [])
   if (schemas.length === 0) throw new DataError('an array contains only nulls')
-  const values = items.map((one) => one?.value ?? null)
+  const values = items.map((item) => item?.value ?? null)
   return typed('array', values, { items: mergeSchemas(schemas) })
 }
 

@@ -134,8 +134,8 @@ function topicOf(row: Fields, field: string): string | null {
 
 /** An unqualified name refers to a top-level envelope field, or else to a field of `source`. */
 function referencesOf(texts: readonly string[], prefix: string): Reference[] {
-  return texts.map((one) => {
-    const [from, name] = one.split(':') as [string, string | undefined]
+  return texts.map((text) => {
+    const [from, name] = text.split(':') as [string, string | undefined]
     const steps = from.split('.')
     const path = steps.length > 1 || TOP_LEVEL_FIELDS.has(from) ? steps : ['source', from]
     return { path, name: prefix + (name ?? steps.join('_')) }

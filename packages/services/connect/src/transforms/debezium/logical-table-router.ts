@@ -57,8 +57,10 @@ function router(config: Config<ReturnType<typeof configOf>>): Transform {
     return named({ ...schema, fields }, `${topic}.Key`)
   })
   const valueSchema = oncePerSchema((schema, topic) => {
-    const fields = schema.fields!.map((one) =>
-      one.name === 'before' || one.name === 'after' ? { ...one, schema: named(one.schema, `${topic}.Value`) } : one,
+    const fields = schema.fields!.map((field) =>
+      field.name === 'before' || field.name === 'after'
+        ? { ...field, schema: named(field.schema, `${topic}.Value`) }
+        : field,
     )
     return named({ ...schema, fields }, `${topic}.Envelope`)
   })

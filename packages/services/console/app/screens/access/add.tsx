@@ -110,9 +110,9 @@ function CustomAclFields({ resource }: { readonly resource: string }): VNode {
       <label class="line">
         Resource type{' '}
         <select value={resource} onChange={onResourceTypeChange}>
-          {Object.keys(OPERATIONS).map((one) => (
-            <option key={one} value={one}>
-              {kind(one)}
+          {Object.keys(OPERATIONS).map((resourceType) => (
+            <option key={resourceType} value={resourceType}>
+              {kind(resourceType)}
             </option>
           ))}
         </select>

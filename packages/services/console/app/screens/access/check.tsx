@@ -38,9 +38,9 @@ export function CheckAccess(): VNode {
           ))}
         </select>
         <select aria-label="Resource type" value={resource} onChange={onResourceTypeChange}>
-          {Object.keys(OPERATIONS).map((one) => (
-            <option key={one} value={one}>
-              the {kind(one)}
+          {Object.keys(OPERATIONS).map((resourceType) => (
+            <option key={resourceType} value={resourceType}>
+              the {kind(resourceType)}
             </option>
           ))}
         </select>

@@ -24,7 +24,7 @@ const TEN_MINUTES = 600_000
 
 export function Charts(): VNode {
   const parameters = new URLSearchParams(
-    ['span', 'broker'].flatMap((one) => (query(one) === '' ? [] : [[one, query(one)]])),
+    ['span', 'broker'].flatMap((parameter) => (query(parameter) === '' ? [] : [[parameter, query(parameter)]])),
   )
   const { data, error } = useLive<ChartsData>(`/api/charts?${parameters.toString()}`).value
   return (
@@ -121,10 +121,10 @@ interface ChartProps<T> extends Omit<PanelsProps<T>, 'panels'> {
 
 function Chart<T extends Record<keyof T, TimeSeries>>({ panel, series, now, spanMs, marked }: ChartProps<T>): VNode {
   const { title, format, minScale, indicatesProblem = false } = panel
-  const lines = panel.lines.map(([id, name], at) => {
+  const lines = panel.lines.map(([id, name], index) => {
     const values: TimeSeries = series?.[id] ?? [null, null]
     const isBad = indicatesProblem && values.some((value) => value !== null && value > 0)
-    return { name, values, kind: at > 0 ? 'written' : isBad ? 'behind' : 'read' }
+    return { name, values, kind: index > 0 ? 'written' : isBad ? 'behind' : 'read' }
   })
   const valueOf = (values: TimeSeries): string => {
     // The newest bucket may still be empty.

@@ -37,7 +37,7 @@ export function CreateConnector(): VNode {
 function Kinds(): VNode {
   const { data, error, errorCode } = useLive<ConnectorKinds>('/api/connector-kinds').value
   const isSelected = pageFilter()
-  const shown = data?.kinds.filter((one) => isSelected(one.name, one.type, explanationOf(one.name))) ?? null
+  const shown = data?.kinds.filter((kind) => isSelected(kind.name, kind.type, explanationOf(kind.name))) ?? null
   return (
     <>
       <div class="head">
@@ -50,7 +50,13 @@ function Kinds(): VNode {
           <div class="bar tools">
             <Filter placeholder="Filter by system" />
           </div>
-          <Table label="Connector plugins" kind="kinds" columns={columns} rows={shown} keyOf={(one) => one.class} />
+          <Table
+            label="Connector plugins"
+            kind="kinds"
+            columns={columns}
+            rows={shown}
+            keyOf={(plugin) => plugin.class}
+          />
           {shown?.length === 0 && <p class="more">No plugin matches the filter.</p>}
         </>
       )}

@@ -95,7 +95,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
     }
   }
   const set = (field: string, value: string): void => {
-    untouched.value = new Set([...untouched.value].filter((one) => one !== field))
+    untouched.value = new Set([...untouched.value].filter((name) => name !== field))
     const { [field]: _, ...others } = typed.value
     typed.value = value === '' ? others : { ...others, [field]: value }
   }
@@ -215,7 +215,7 @@ function Field({ of: field, value, hidesErrors, set }: FieldProps): VNode {
       <span id={`${name}-about`} class="soft">
         {shown !== null && <span class="bad-text">{shown} </span>}
         {warning !== null && <span class="warn-text">{warning}</span>}
-        {explanation.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}
+        {explanation.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))}
       </span>
     </div>
   )

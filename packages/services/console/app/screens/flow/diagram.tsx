@@ -18,8 +18,8 @@ const ruler = document.createElement('canvas').getContext('2d')!
 export function Diagram({ graph }: { readonly graph: Graph }): VNode {
   return (
     <div class="flow wide" role="region" aria-label="Flow diagram" tabIndex={0}>
-      {connectedComponents(graph).map((component, at) => (
-        <ConnectedComponent key={at} graph={component} />
+      {connectedComponents(graph).map((component, index) => (
+        <ConnectedComponent key={index} graph={component} />
       ))}
     </div>
   )
@@ -85,10 +85,10 @@ function arrowLength(points: readonly Point[]): number {
 
 /** The line ends at the base of its arrow. */
 function curve(points: readonly Point[]): string {
-  const parts = points.map(([endX, y], at) => {
-    if (at % 2 === 0) return `${at === 0 ? 'M' : 'L'}${endX} ${y}`
-    const x = at === points.length - 1 ? endX - arrowLength(points) : endX
-    const [startX, startY] = points[at - 1]!
+  const parts = points.map(([endX, y], index) => {
+    if (index % 2 === 0) return `${index === 0 ? 'M' : 'L'}${endX} ${y}`
+    const x = index === points.length - 1 ? endX - arrowLength(points) : endX
+    const [startX, startY] = points[index - 1]!
     const middle = (startX + x) / 2
     return `C${middle} ${startY} ${middle} ${y} ${x} ${y}`
   })

@@ -58,7 +58,9 @@ export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number,
   const slots = new Map(graph.nodes.map((node) => [node.key, add(node, columnOf.get(node.key)!)]))
   const paths = graph.edges.map(({ from, to }) => {
     const [first, last] = [slots.get(from)!, slots.get(to)!].sort((a, b) => a.column - b.column) as [Slot, Slot]
-    const lanes = Array.from({ length: last.column - first.column - 1 }, (_, at) => add(null, first.column + 1 + at))
+    const lanes = Array.from({ length: last.column - first.column - 1 }, (_, index) =>
+      add(null, first.column + 1 + index),
+    )
     const path = [first, ...lanes, last]
     for (const [at, slot] of path.slice(1).entries()) {
       slot.left.push(path[at]!)
@@ -79,8 +81,8 @@ export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number,
     const path = paths[index]!
     const isBack = path[0]!.node!.key !== edge.from
     const yOf = ({ node, middle }: Slot): number => middle + (isBack && node !== null ? BACK_EDGE_OFFSET : 0)
-    const points = path.slice(1).flatMap((slot, at): Point[] => [
-      [xOf(slot.column) - gap, yOf(path[at]!)],
+    const points = path.slice(1).flatMap((slot, index): Point[] => [
+      [xOf(slot.column) - gap, yOf(path[index]!)],
       [xOf(slot.column), yOf(slot)],
     ])
     return { ...edge, points: isBack ? points.reverse() : points }

@@ -9,7 +9,7 @@ export function FlowList({ graph, kind: classes }: { readonly graph: Graph; read
   const nodes = connectedComponents(graph).flatMap((component) =>
     computeLayout(component, () => 0, 0).positions.map(({ node }) => node),
   )
-  const linked = (from: string, to: string): boolean => graph.edges.some((one) => one.from === from && one.to === to)
+  const linked = (from: string, to: string): boolean => graph.edges.some((edge) => edge.from === from && edge.to === to)
   return (
     <ul class={`flow-list ${classes}`} aria-label="Flow list">
       {nodes.map(({ key, kind, name, note, isBad }) => (
@@ -22,11 +22,11 @@ export function FlowList({ graph, kind: classes }: { readonly graph: Graph; read
           </span>
           <Names
             words={kind === 'topic' ? '← written by' : '← reads'}
-            nodes={nodes.filter((one) => linked(one.key, key))}
+            nodes={nodes.filter((node) => linked(node.key, key))}
           />
           <Names
             words={kind === 'topic' ? '→ read by' : '→ writes'}
-            nodes={nodes.filter((one) => linked(key, one.key))}
+            nodes={nodes.filter((node) => linked(key, node.key))}
           />
         </li>
       ))}
@@ -39,9 +39,9 @@ function Names({ words, nodes }: { readonly words: string; readonly nodes: reado
   return (
     <p class="soft">
       {words}
-      {nodes.map(({ key, name }, at) => (
+      {nodes.map(({ key, name }, index) => (
         <span key={key}>
-          {at > 0 ? ', ' : ' '}
+          {index > 0 ? ', ' : ' '}
           <a class="link" href={focusOn(key)}>
             {name}
           </a>

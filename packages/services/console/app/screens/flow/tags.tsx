@@ -47,7 +47,7 @@ export function TaggedFields(): VNode {
 }
 
 function Path({ flow, paths }: TagFlow): VNode {
-  const { tag, stops } = paths.find((one) => one.tag === query('tag')) ?? paths[0]!
+  const { tag, stops } = paths.find((path) => path.tag === query('tag')) ?? paths[0]!
   const byKey = new Map(stops.map((stop) => [`${stop.kind}:${stop.name}`, stop]))
   const groups = new Map(flow.groups.map((group) => [group.id, group]))
   const whole = buildGraph(flow)
@@ -66,7 +66,7 @@ function Path({ flow, paths }: TagFlow): VNode {
         <Choice
           label="Tag"
           name="tag"
-          options={paths.map((one, at) => ({ id: at === 0 ? '' : one.tag, label: one.tag }))}
+          options={paths.map((path, index) => ({ id: index === 0 ? '' : path.tag, label: path.tag }))}
         />
       </div>
       {nodes.length <= MAX_NODES && <Diagram graph={{ nodes, edges }} />}

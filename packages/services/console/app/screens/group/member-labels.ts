@@ -4,9 +4,9 @@ import { count, duration, UNKNOWN } from '../../format.ts'
 /** `0–3, 7`. The numbers are sorted. */
 export function formatRanges(numbers: readonly number[]): string {
   return numbers
-    .map((number, at) => {
-      if (numbers[at - 1] !== number - 1) return at === 0 ? `${number}` : `, ${number}`
-      return numbers[at + 1] === number + 1 ? '' : `–${number}`
+    .map((number, index) => {
+      if (numbers[index - 1] !== number - 1) return index === 0 ? `${number}` : `, ${number}`
+      return numbers[index + 1] === number + 1 ? '' : `–${number}`
     })
     .join('')
 }

@@ -63,7 +63,7 @@ function Topic({ topic, data }: TopicProps): VNode {
             key={id}
             lateMs={lateMs}
             isGrowing={data.group.trend === 'grows'}
-            member={members.find((one) => one.id === id) ?? null}
+            member={members.find((member) => member.id === id) ?? null}
             parts={topicPartitions.filter(({ memberId }) => memberId === id)}
           />
         ))}
@@ -75,7 +75,7 @@ function Topic({ topic, data }: TopicProps): VNode {
 /** Summarizes the lag, and names the member if one alone is responsible. */
 function summary(parts: readonly GroupPartition[], members: readonly MemberRow[], lateMs: number): string {
   const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
-  const unread = parts.reduce((sum, one) => sum + Number(one.unread), 0)
+  const unread = parts.reduce((sum, part) => sum + Number(part.unread), 0)
   if (late.length === 0) return `${plural(parts.length, 'partition')}, a lag of ${plural(unread, 'record')}`
   const laggingMemberIds = new Set(late.map(({ memberId }) => memberId))
   const name = members.find(({ id }) => laggingMemberIds.has(id))?.clientId
@@ -107,9 +107,9 @@ function MemberState({ parts, lateMs, isGrowing }: Omit<MemberRowsProps, 'member
 function MemberRows({ member, parts, lateMs, isGrowing }: MemberRowsProps): VNode {
   return (
     <tbody>
-      {parts.map(({ partition, committed, end, unread, lagMs }, at) => (
+      {parts.map(({ partition, committed, end, unread, lagMs }, index) => (
         <tr key={partition}>
-          {at === 0 && (
+          {index === 0 && (
             <th class="member" rowSpan={parts.length} scope="rowgroup">
               {member === null ? <span class="dim">unassigned</span> : member.clientId}
               {member !== null && <small title={member.id}>{member.instanceId ?? member.host}</small>}

@@ -16,14 +16,18 @@ function formatToSecond(time: number): string {
 
 const columns: readonly Column<Rebalance>[] = [
   { id: 'time', head: 'Seen at', kind: 'time', cell: ({ time }) => formatToSecond(time) },
-  { id: 'change', head: 'Change', cell: (one) => <span title={describeChange(one)}>{describeChange(one)}</span> },
+  {
+    id: 'change',
+    head: 'Change',
+    cell: (rebalance) => <span title={describeChange(rebalance)}>{describeChange(rebalance)}</span>,
+  },
   { id: 'members', head: 'Members after', kind: 'n wide', cell: ({ members }) => count(members) },
   { id: 'moved', head: 'Partitions moved', kind: 'n wide', cell: ({ moved }) => count(moved) },
   {
     id: 'duration',
     head: 'Duration',
     kind: 'n',
-    cell: (one) => (one.isOver ? describeDuration(one) : <b>{describeDuration(one)}</b>),
+    cell: (rebalance) => (rebalance.isOver ? describeDuration(rebalance) : <b>{describeDuration(rebalance)}</b>),
   },
 ]
 
@@ -52,8 +56,11 @@ export function Rebalances({ id }: { readonly id: string }): VNode | null {
         rebalances that change nothing, and merges those in quick succession.
       </p>
       <div class="timeline" aria-hidden="true">
-        {rebalances.map((one) => (
-          <i key={one.time} style={{ '--at': share(one.time - since), '--for': share(one.atLeastMs) }} />
+        {rebalances.map((rebalance) => (
+          <i
+            key={rebalance.time}
+            style={{ '--at': share(rebalance.time - since), '--for': share(rebalance.atLeastMs) }}
+          />
         ))}
         <span>{formatToSecond(since)}</span>
         <b>now</b>
@@ -64,7 +71,7 @@ export function Rebalances({ id }: { readonly id: string }): VNode | null {
           kind="rebalances"
           columns={columns}
           rows={rebalances}
-          keyOf={(one) => String(one.time)}
+          keyOf={(rebalance) => String(rebalance.time)}
         />
       )}
     </section>

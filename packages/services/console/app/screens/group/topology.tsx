@@ -119,9 +119,9 @@ function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNod
   return (
     <>
       {type === 'source' ? 'reads' : 'writes'}
-      {topics.map((topic, at) => (
+      {topics.map((topic, index) => (
         <span key={topic}>
-          {at > 0 ? ', ' : ' '}
+          {index > 0 ? ', ' : ' '}
           <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
             {topic}
           </a>

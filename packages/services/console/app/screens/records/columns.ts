@@ -8,6 +8,6 @@ export function chosenColumns(): string[] {
 /** The current URL with this column toggled. */
 export function withColumn(path: string): string {
   const now = chosenColumns()
-  const next = now.includes(path) ? now.filter((one) => one !== path) : [...now, path]
+  const next = now.includes(path) ? now.filter((column) => column !== path) : [...now, path]
   return withQuery({ columns: next.join(',') })
 }

@@ -51,7 +51,7 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
     linkOf(position)?.scrollIntoView({ block: 'nearest' })
     return () => restoreFocus(() => linkOf(position))
   }, [])
-  const at = records.findIndex((one) => recordPosition(one) === position)
+  const at = records.findIndex((record) => recordPosition(record) === position)
   const neighbour = (step: number): string | undefined => {
     const next = at < 0 ? undefined : records[at + step]
     return next === undefined ? undefined : withQuery({ record: recordPosition(next) })
@@ -199,8 +199,8 @@ function Headers({ headers, loadAll }: Pick<WholeRecord, 'headers'> & Pick<Conte
   if (headers.length === 0) return <p class="soft gap">This record has no headers.</p>
   return (
     <ol class="tree data">
-      {headers.map(({ name, value }, at) => (
-        <li key={at}>
+      {headers.map(({ name, value }, index) => (
+        <li key={index}>
           <span class="step">{name}</span>
           <span>
             {value === null ? <span class="dim">null</span> : displayText(value)}

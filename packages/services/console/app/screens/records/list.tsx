@@ -62,7 +62,7 @@ const columns = (
 
 /** Fields of the value that the user has chosen. */
 function fieldColumns(): Column<RecordRow>[] {
-  return chosenColumns().map((path, at) => ({
+  return chosenColumns().map((path, index) => ({
     id: path,
     head: (
       <a href={withColumn(path)} title={`Remove the column ${path}`}>
@@ -70,7 +70,7 @@ function fieldColumns(): Column<RecordRow>[] {
       </a>
     ),
     kind: 'cut chosen wide',
-    cell: ({ fields }) => fields?.[at] ?? <span class="dim">{UNKNOWN}</span>,
+    cell: ({ fields }) => fields?.[index] ?? <span class="dim">{UNKNOWN}</span>,
   }))
 }
 
@@ -265,7 +265,7 @@ function EmptyState({
     )
   }
   if (next !== '') return <p class="more">Nothing found so far.</p>
-  const isWhole = ['start', 'partition', 'isolation'].every((one) => query(one) === '')
+  const isWhole = ['start', 'partition', 'isolation'].every((parameter) => query(parameter) === '')
   const none = `No ${isCommitted() ? 'committed ' : ''}records${query('start') + query('partition') === '' ? '' : ' from this position'}`
   return (
     <section class="empty">

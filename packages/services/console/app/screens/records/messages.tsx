@@ -24,7 +24,9 @@ const PROMPTS = new Map([
 
 export function Messages({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
-  const parameters = new URLSearchParams(PARAMETERS.flatMap((one) => (query(one) === '' ? [] : [[one, query(one)]])))
+  const parameters = new URLSearchParams(
+    PARAMETERS.flatMap((parameter) => (query(parameter) === '' ? [] : [[parameter, query(parameter)]])),
+  )
   const isLive = query('start') === 'live'
   const list = useRef<HTMLDivElement>(null)
   const isReading = (): boolean =>

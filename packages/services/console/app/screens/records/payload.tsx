@@ -63,18 +63,18 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
   const detectedFormat = Object.keys(fixed).length === 0 ? unpacked.detectedFormat : null
   const decodings = { ...content, ...unpacked, payload, fixed, detectedFormat }
   const formats = availableFormats(decodings)
-  const format = formats.find((one) => one.toLowerCase() === query('format')) ?? defaultFormat(decodings)
+  const format = formats.find((candidate) => candidate.toLowerCase() === query('format')) ?? defaultFormat(decodings)
   return (
     <>
       <p class="bar formats">
         <span class="choice">
-          {formats.map((one) => (
+          {formats.map((candidate) => (
             <a
-              key={one}
-              href={withQuery({ format: one.toLowerCase() })}
-              aria-current={one === format ? 'true' : undefined}
+              key={candidate}
+              href={withQuery({ format: candidate.toLowerCase() })}
+              aria-current={candidate === format ? 'true' : undefined}
             >
-              {one}
+              {candidate}
             </a>
           ))}
         </span>

@@ -19,8 +19,8 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
   }, [])
   const own = ownFilters(topic)
   const all = [
-    ...own.map((one) => ({ ...one, isShared: false })),
-    ...(shared.value?.filters ?? []).map((one) => ({ ...one, isShared: true })),
+    ...own.map((filter) => ({ ...filter, isShared: false })),
+    ...(shared.value?.filters ?? []).map((filter) => ({ ...filter, isShared: true })),
   ]
   const now = query('filter')
   const chosen = all.find(({ filter }) => filter === now)
@@ -36,7 +36,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
   }
   const remove = async (): Promise<void> => {
     const { name, isShared } = chosen!
-    const others = own.filter((one) => one.name !== name)
+    const others = own.filter((filter) => filter.name !== name)
     if (isShared) shared.value = await call<SharedFilters>(path, { method: 'DELETE', body: { name } })
     else setOwnFilters(topic, others)
   }

@@ -94,7 +94,8 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
             leftOut: mergeSkipped(before.leftOut, found.leftOut),
             undecoded: before.undecoded ?? found.undecoded,
             isMasked: search.value.isMasked || found.isMasked === true,
-            hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
+            hasTransactions:
+              search.value.hasTransactions || found.records.some((record) => record.transaction !== undefined),
             next,
           })
         },
@@ -130,7 +131,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
 
 function applyOutcomes(search: Search, decided: readonly RecordOutcome[]): Search {
   if (decided.length === 0) return search
-  const states = new Map(decided.map((one) => [recordPosition(one), one.transaction]))
+  const states = new Map(decided.map((record) => [recordPosition(record), record.transaction]))
   const renew = (record: RecordRow): RecordRow => {
     const transaction = record.transaction === 'open' ? states.get(recordPosition(record)) : undefined
     return transaction === undefined ? record : { ...record, transaction }

@@ -47,22 +47,24 @@ function Histogram({
   const end = from + bars.length * barMs
   const maxCount = Math.max(...bars)
   const { ticks, positionOf } = valueScale(bars, { intervals: 2, format: count })
-  const { index, handlers } = useChartCursor(bars.map((_, at) => (at + 0.5) / bars.length))
+  const { index, handlers } = useChartCursor(bars.map((_, index) => (index + 0.5) / bars.length))
   const barAt = (time: number): number => Math.floor((time - from) / barMs)
-  const bar = (value: number, at: number): string =>
+  const bar = (value: number, index: number): string =>
     value === 0
       ? ''
-      : `M${at * BAR_WIDTH + 2} ${HEIGHT}v-${Math.max(1, positionOf(value) * HEIGHT).toFixed(1)}h${BAR_WIDTH - 4}V${HEIGHT}z`
+      : `M${index * BAR_WIDTH + 2} ${HEIGHT}v-${Math.max(1, positionOf(value) * HEIGHT).toFixed(1)}h${BAR_WIDTH - 4}V${HEIGHT}z`
   const isFiltered = query('filter') !== ''
   // Only a backward search from the newest record shows an unsearched region.
   const isSearching = isFiltered && reached !== null && query('start') === ''
   const seenFrom = isSearching ? barAt(reached) : 0
   const record =
-    selectedPosition === '' ? undefined : records.find((one) => `${one.partition}:${one.offset}` === selectedPosition)
+    selectedPosition === ''
+      ? undefined
+      : records.find((record) => `${record.partition}:${record.offset}` === selectedPosition)
   const time = record?.time ?? null
   const selectedBar = index ?? (time === null ? -1 : barAt(time))
-  const draw = (fits: (at: number) => boolean): string =>
-    bars.map((value, at) => (fits(at) ? bar(value, at) : '')).join('')
+  const draw = (fits: (index: number) => boolean): string =>
+    bars.map((value, index) => (fits(index) ? bar(value, index) : '')).join('')
   const seek = (): void => {
     if (index !== null) onSeek?.(from + index * barMs)
   }
@@ -88,9 +90,9 @@ function Histogram({
           role="img"
           aria-label={`Records per ${duration(barMs)} since ${formatTimestamp(from)}. The peak is ${maxCount}.`}
         >
-          <path class="unseen" d={draw((at) => at < seenFrom)} />
-          <path class="seen" d={draw((at) => at >= seenFrom && at !== selectedBar)} />
-          <path class="here" d={draw((at) => at === selectedBar)} />
+          <path class="unseen" d={draw((index) => index < seenFrom)} />
+          <path class="seen" d={draw((index) => index >= seenFrom && index !== selectedBar)} />
+          <path class="here" d={draw((index) => index === selectedBar)} />
           {isFiltered && <path class="hits" d={marks(records, barAt, bars.length)} />}
         </svg>
         {isSearching && reached > from && <Reached time={reached} percent={((reached - from) / (end - from)) * 100} />}
@@ -127,10 +129,10 @@ function marks(records: readonly RecordRow[], barAt: (time: number) => number, b
     if (at >= 0 && at < bars) found[at]!++
   }
   return found
-    .flatMap((amount, at) =>
+    .flatMap((amount, index) =>
       Array.from(
         { length: Math.min(amount, MAX_MARKS) },
-        (_, n) => `M${at * BAR_WIDTH + 2} ${60 + 4 * n}h${BAR_WIDTH - 4}v3h-${BAR_WIDTH - 4}z`,
+        (_, n) => `M${index * BAR_WIDTH + 2} ${60 + 4 * n}h${BAR_WIDTH - 4}v3h-${BAR_WIDTH - 4}z`,
       ),
     )
     .join('')

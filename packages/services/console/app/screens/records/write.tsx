@@ -377,31 +377,32 @@ interface HeadersProps {
 }
 
 function Headers({ headers, isBytes, change }: HeadersProps): VNode {
-  const set = (at: number, part: Partial<Header>): void => change(headers.with(at, { ...headers[at]!, ...part }))
+  const set = (index: number, part: Partial<Header>): void =>
+    change(headers.with(index, { ...headers[index]!, ...part }))
   return (
     <fieldset>
       <legend>Headers{isBytes && ' (values in base64)'}</legend>
-      {headers.map(({ name, value }, at) => (
-        <div key={at} class="header">
+      {headers.map(({ name, value }, index) => (
+        <div key={index} class="header">
           <input
             class="field data"
-            aria-label={`Name of header ${at + 1}`}
+            aria-label={`Name of header ${index + 1}`}
             placeholder="Name"
             value={name}
-            onInput={({ currentTarget }) => set(at, { name: currentTarget.value })}
+            onInput={({ currentTarget }) => set(index, { name: currentTarget.value })}
           />
           <input
             class="field data"
-            aria-label={`Value of header ${at + 1}`}
+            aria-label={`Value of header ${index + 1}`}
             placeholder="Value"
             value={value}
-            onInput={({ currentTarget }) => set(at, { value: currentTarget.value })}
+            onInput={({ currentTarget }) => set(index, { value: currentTarget.value })}
           />
           <button
             class="button quiet"
             type="button"
-            aria-label={`Remove header ${at + 1}`}
-            onClick={() => change(headers.toSpliced(at, 1))}
+            aria-label={`Remove header ${index + 1}`}
+            onClick={() => change(headers.toSpliced(index, 1))}
           >
             Remove
           </button>

@@ -27,7 +27,7 @@ export function SchemaChangesPage({ name }: { readonly name: string }): VNode {
 function Changes({ page }: { readonly page: SubjectPage }): VNode {
   const { versions } = page
   const to = chosenVersion(page)
-  const from = Number(query('from')) || (versions.findLast((one) => one < to) ?? to)
+  const from = Number(query('from')) || (versions.findLast((version) => version < to) ?? to)
   const { data, error } = useLive<SchemaChanges>(`${versionPath(page)}/changes?from=${from}`).value
   return (
     <>

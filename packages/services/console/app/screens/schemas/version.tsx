@@ -42,10 +42,10 @@ export function VersionChoice({ label, name, value, versions }: ChoiceProps): VN
       value={value}
       onChange={({ currentTarget }) => navigate(withQuery({ [name]: currentTarget.value }))}
     >
-      {versions.toReversed().map((version, at) => (
+      {versions.toReversed().map((version, index) => (
         <option key={version} value={version}>
           Version {version}
-          {at === 0 && ' (latest)'}
+          {index === 0 && ' (latest)'}
         </option>
       ))}
     </select>

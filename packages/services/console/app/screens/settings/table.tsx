@@ -45,7 +45,8 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
   const isSelected = pageFilter()
   const shown =
     all?.filter(
-      (one) => (!onlyChanged || isChanged(one)) && isSelected(one.name, hasCategories ? categoryOf(one.name) : ''),
+      (setting) =>
+        (!onlyChanged || isChanged(setting)) && isSelected(setting.name, hasCategories ? categoryOf(setting.name) : ''),
     ) ?? null
   if (error.value !== null) return <Failure text={error.value} />
   return (
@@ -97,13 +98,13 @@ const columns = (area: string, change: (body: object) => Promise<void>): readonl
     id: 'origin',
     head: 'Source',
     kind: 'soft wide',
-    cell: (one) => <span class={isChanged(one) ? 'name' : ''}>{originOf(one)}</span>,
+    cell: (setting) => <span class={isChanged(setting) ? 'name' : ''}>{originOf(setting)}</span>,
   },
   {
     id: 'change',
     head: <span class="hidden">Change</span>,
     kind: 'n',
-    cell: (one) => <Change of={one} run={change} />,
+    cell: (setting) => <Change of={setting} run={change} />,
   },
 ]
 

@@ -10,9 +10,9 @@ import { changes } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 
 const topicLinks = (topics: readonly string[]): VNode[] =>
-  topics.map((topic, at) => (
+  topics.map((topic, index) => (
     <span key={topic}>
-      {at > 0 && ', '}
+      {index > 0 && ', '}
       <a href={hrefOf('/topics/', topic)}>{topic}</a>
     </span>
   ))

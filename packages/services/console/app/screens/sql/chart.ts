@@ -115,11 +115,11 @@ function countLabels(points: readonly Point[]): number {
 function findTimeColumn(result: SqlResult): TimeColumn | null {
   const { columns, rows } = result
   const isSummary = summarizesGroups(result)
-  const candidates = columns.flatMap((column, at) => {
+  const candidates = columns.flatMap((column, position) => {
     // A value such as `max(_time)` describes a group, and is not an axis.
     if (isSummary && !column.isKey && column.time !== 'window') return []
-    const times = rows.map((row) => parseTime(row[at] ?? null, column.isNumber && column.time !== null))
-    const isTime = times.every((time, index) => !Number.isNaN(time) || rows[index]![at] === null)
+    const times = rows.map((row) => parseTime(row[position] ?? null, column.isNumber && column.time !== null))
+    const isTime = times.every((time, index) => !Number.isNaN(time) || rows[index]![position] === null)
     return isTime && times.some(Number.isFinite) ? [{ ...column, times }] : []
   })
   return candidates.find(({ time }) => time === 'window') ?? candidates[0] ?? null

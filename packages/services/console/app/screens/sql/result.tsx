@@ -33,8 +33,8 @@ export function Result({ result, isRunning }: { readonly result: SqlResult; read
               </tr>
             </thead>
             <tbody>
-              {rows.map((row, at) => (
-                <tr key={at}>
+              {rows.map((row, index) => (
+                <tr key={index}>
                   {row.map((cell, column) => (
                     <td key={column} class={`${columns[column]!.isNumber ? 'n' : ''} ${cell === null ? 'dim' : ''}`}>
                       {cell ?? 'null'}

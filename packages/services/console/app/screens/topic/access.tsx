@@ -52,9 +52,9 @@ function Permissions({ topic }: { readonly topic: string }): VNode | null {
           </a>
         </div>
         <ol class="some numbered">
-          {rules.map((rule, at) => (
-            <li key={at}>
-              <span class="dim">ACL {at + 1}</span> <span>{describeAcl(rule)}</span>
+          {rules.map((rule, index) => (
+            <li key={index}>
+              <span class="dim">ACL {index + 1}</span> <span>{describeAcl(rule)}</span>
             </li>
           ))}
           {rules.length === 0 && <li class="soft">This topic has no ACLs. {withoutRules(data)}</li>}
@@ -74,7 +74,7 @@ function withoutRules({ users, knowsSuperUsers }: Access): string {
 }
 
 function columnsOf(users: readonly UserAccess[], rules: readonly AclRow[]): Column<UserAccess>[] {
-  const numbers = new Map(rules.map((rule, at) => [JSON.stringify(rule), at + 1]))
+  const numbers = new Map(rules.map((rule, index) => [JSON.stringify(rule), index + 1]))
   const withHosts = new Set(users.filter(({ host }) => host !== '*').map(({ principal }) => principal))
   const isAlone = users.every(({ principal }) => principal === 'User:*')
   const nameOf = (row: UserAccess): string => (row.principal === 'User:*' && !isAlone ? 'everyone else' : user(row))

@@ -141,7 +141,7 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
       await done()
     }
     const skipped =
-      end?.skipped.map((one) => `${plural(one.records, 'record')} cannot be redriven. ${one.reason}.`) ?? []
+      end?.skipped.map((skipped) => `${plural(skipped.records, 'record')} cannot be redriven. ${skipped.reason}.`) ?? []
     if (skipped.length > 0) throw new Error(skipped.join(' '))
     if (end?.redriven === 0 && !end.deleted) {
       throw new Error('Nothing was redriven, because none of these records is still pending.')

@@ -52,15 +52,15 @@ export function PartitionStrip(props: StripProps): VNode {
         {title} <span class={hot === null ? '' : 'warn-text'}>{text}</span>
       </p>
       <ol class={isDense ? 'strip dense' : 'strip'} aria-labelledby="load">
-        {values.map((value, at) => (
+        {values.map((value, index) => (
           <li
-            key={at}
-            class={at === hot ? 'hot' : ''}
-            title={`Partition ${at}: ${(format === bytes ? exactBytes : exact)(value)}`}
+            key={index}
+            class={index === hot ? 'hot' : ''}
+            title={`Partition ${index}: ${(format === bytes ? exactBytes : exact)(value)}`}
           >
             <i class={value === null ? 'unknown' : ''} style={{ '--at': `${((value ?? 0) / maxValue) * 100}%` }} />
             <span class={isDense ? 'hidden' : ''}>
-              <small>#{at}</small> {format(value)}
+              <small>#{index}</small> {format(value)}
             </span>
           </li>
         ))}

@@ -77,9 +77,9 @@ function Uses({ topic }: { readonly topic: string }): VNode {
           value={days.value}
           onChange={({ currentTarget }) => (days.value = Number(currentTarget.value))}
         >
-          {DAYS.map((one) => (
-            <option key={one} value={one}>
-              {one === 1 ? 'Last day' : `Last ${one} days`}
+          {DAYS.map((day) => (
+            <option key={day} value={day}>
+              {day === 1 ? 'Last day' : `Last ${day} days`}
             </option>
           ))}
         </select>

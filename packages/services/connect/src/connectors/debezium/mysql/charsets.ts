@@ -46,7 +46,7 @@ export function decoderOf(charset: string): ((bytes: Buffer) => string) | null {
 }
 
 function utf32(bytes: Buffer): string {
-  return Array.from({ length: bytes.length / 4 }, (_none, at) => String.fromCodePoint(bytes.readUInt32BE(at * 4))).join(
-    '',
-  )
+  return Array.from({ length: bytes.length / 4 }, (_none, index) =>
+    String.fromCodePoint(bytes.readUInt32BE(index * 4)),
+  ).join('')
 }

@@ -34,7 +34,7 @@ function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: Colum
   const { kind, text } = literal
   try {
     if (labels !== undefined) {
-      return kind === 'string' ? (labels.find((one) => one.toLowerCase() === text.toLowerCase()) ?? text) : null
+      return kind === 'string' ? (labels.find((label) => label.toLowerCase() === text.toLowerCase()) ?? text) : null
     }
     if (charset !== undefined && kind !== 'bytes') return kind === 'now' ? null : text
     if (type in BINARY_TEXTS) return kind === 'string' ? text : null

@@ -154,8 +154,10 @@ class Capture {
 function openConnection(config: MySqlConfig): MySql {
   const url = new URL(`mysql://${config['database.hostname']}:${config['database.port']}/`)
   url.searchParams.set('sslMode', config['database.ssl.mode'])
-  const statements = config['database.initial.statements'].split(/(?<!;);(?!;)/).map((one) => one.replaceAll(';;', ';'))
+  const statements = config['database.initial.statements']
+    .split(/(?<!;);(?!;)/)
+    .map((statement) => statement.replaceAll(';;', ';'))
   // Some modes change the results of SELECT and SHOW CREATE TABLE.
-  const first = [`SET sql_mode = ''`, ...statements.filter((one) => one.trim() !== '')]
+  const first = [`SET sql_mode = ''`, ...statements.filter((statement) => statement.trim() !== '')]
   return new MySql(url, config['database.user'], config['database.password'], first)
 }

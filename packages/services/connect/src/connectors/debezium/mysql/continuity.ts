@@ -50,7 +50,7 @@ async function fileStateOf(
   { file, fileId, position, event }: MySqlPosition,
 ): Promise<'intact' | 'purged' | 'diverged'> {
   const files = await database.query('SHOW BINARY LOGS')
-  const found = files.find((one) => one['Log_name'] === file)
+  const found = files.find((candidate) => candidate['Log_name'] === file)
   if (found === undefined) return sequenceOf(file) < sequenceOf(String(files[0]!['Log_name'])) ? 'purged' : 'diverged'
   const remainingBytes = Number(found['File_size']) - position
   if (remainingBytes < 0 || (event > 0 && remainingBytes <= STOP_EVENT_BYTES)) return 'diverged'

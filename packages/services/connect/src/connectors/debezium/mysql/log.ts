@@ -149,8 +149,8 @@ export class MySqlLog {
     const sent = this.#eventIndex === this.#position.event ? this.#position.row : 0
     const micros = this.#commitUs ?? BigInt(second) * 1_000_000n
     const common = { snapshot: 'false', micros, server, thread: this.#thread, gtid: this.#gtid, query: this.#query }
-    return parts.slice(sent).flatMap((part, at) => {
-      const row = sent + at
+    return parts.slice(sent).flatMap((part, index) => {
+      const row = sent + index
       this.#position = { ...this.#position, event: this.#eventIndex, row: row + 1 }
       return records(part, { ...common, file: this.#position.file, position, row }, this.#checkpoint(second))
     })
@@ -172,7 +172,7 @@ export class MySqlLog {
     const names = writtenTables(statement)
     if (names.length === 0) return
     const reason = 'a client has set a binlog_format other than ROW, so the log has no rows for its changes'
-    const name = names.find((one) => catalog.isCaptured(one))
+    const name = names.find((candidate) => catalog.isCaptured(candidate))
     if (name !== undefined && this.#config['event.processing.failure.handling.mode'] === 'fail') {
       throw new ConfigError(
         `${reason} of ${name.join('.')}. To skip these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,

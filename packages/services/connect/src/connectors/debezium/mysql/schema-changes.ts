@@ -71,7 +71,7 @@ export function schemaChangeContent(
   ddl: string,
   source: Fields,
 ): { key: Fields; keySchema: Schema; value: Fields; valueSchema: Schema } {
-  const idOf = (one: TableId): string => one.map((part) => `"${part}"`).join('.')
+  const idOf = (table: TableId): string => table.map((part) => `"${part}"`).join('.')
   const id = (oldName === undefined ? [name] : [name, oldName]).map(idOf).join(',')
   const isListed = name[1] !== '' && type !== 'TRUNCATE'
   const tableChanges = isListed ? [{ type, id, table: table === null ? null : tableOf(table) }] : []
@@ -96,7 +96,7 @@ function tableOf(table: TableDefinition): Fields {
   return { defaultCharsetName: table.charset, primaryKeyColumnNames: keyOf(table), columns, comment: null }
 }
 
-function columnOf(column: MySqlColumn, at: number): Fields {
+function columnOf(column: MySqlColumn, index: number): Fields {
   const typeName = declaredType(column).toUpperCase()
   return {
     name: column.name,
@@ -107,7 +107,7 @@ function columnOf(column: MySqlColumn, at: number): Fields {
     charsetName: column.charset ?? null,
     length: column.length ?? null,
     scale: column.scale ?? null,
-    position: at + 1,
+    position: index + 1,
     optional: column.isRequired !== true,
     autoIncremented: column.isAutoIncremented === true,
     generated: column.isGenerated === true || column.isAutoIncremented === true,

@@ -87,7 +87,7 @@ async function* readRows(
     const selectList = columnReorderer(
       table,
       names,
-    )(names).map((one, at) => (one === null ? 'NULL' : selectExpression(definition.columns[at]!)))
+    )(names).map((column, index) => (column === null ? 'NULL' : selectExpression(definition.columns[index]!)))
     for await (const { rows } of database.pages(
       `SELECT ${selectList.join(', ')} FROM ${from}`,
       config['snapshot.fetch.size'],
@@ -119,7 +119,7 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
       const current = await catalog.table(name)
       if (current === null) throw new ConfigError('the table no longer exists')
       const asLogged = (column: MySqlColumn): MySqlColumn => {
-        const type = tables.history.get(name)?.columns.find((one) => one.name === column.name)?.type ?? ''
+        const type = tables.history.get(name)?.columns.find((candidate) => candidate.name === column.name)?.type ?? ''
         return REPORTED_TYPES[type] === column.type ? { ...column, type } : column
       }
       const columns = current.definition.columns.map(asLogged)
@@ -127,10 +127,10 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
         captured: tables.captured(name, { ...current.definition, columns }),
         from: name.map(quoteIdentifier).join('.'),
         source: { db: name[0], table: name[1], query: null },
-        columns: columns.map((one) => ({
-          name: one.name,
-          selected: selectExpression(one),
-          literal: (text) => literalOf(one, text),
+        columns: columns.map((column) => ({
+          name: column.name,
+          selected: selectExpression(column),
+          literal: (text) => literalOf(column, text),
         })),
       }
     },

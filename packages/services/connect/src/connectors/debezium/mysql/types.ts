@@ -77,7 +77,7 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
           .toString(2)
           .split('')
           .reverse()
-          .flatMap((bit, at) => (bit === '1' ? [at] : [])),
+          .flatMap((bit, index) => (bit === '1' ? [index] : [])),
       )
     case 'json':
       return { ...characters(column, column.charset ?? 'utf8mb4'), schema: named('string', 'io.debezium.data.Json') }
@@ -178,8 +178,8 @@ function enumType(
   labelIndexes: (text: string) => readonly number[],
 ): ColumnType {
   const allowed = labels.map((label) => label.replaceAll(',', '\\,')).join(',')
-  const labelAt = (at: number): string => {
-    if (at < labels.length) return labels[at]!
+  const labelAt = (index: number): string => {
+    if (index < labels.length) return labels[index]!
     throw new DataError(
       `the value is not among the ${labels.length} values that the schema history lists for its column`,
     )
@@ -219,7 +219,7 @@ function geometry(isPoint: boolean): ColumnType {
 
 function vector(text: string): number[] {
   const bytes = bytesOf(text)
-  return Array.from({ length: bytes.length / 4 }, (_none, at) => shortestFloat(bytes.readFloatLE(at * 4)))
+  return Array.from({ length: bytes.length / 4 }, (_none, index) => shortestFloat(bytes.readFloatLE(index * 4)))
 }
 
 function zeroPadder(size: number): (text: string) => Buffer {

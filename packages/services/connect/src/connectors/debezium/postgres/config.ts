@@ -126,7 +126,7 @@ export function parseIdentityRules(text: string): readonly IdentityRule[] | null
   const parts = text.split(',').filter((part) => part.trim() !== '')
   const found = parts.map((part) => /^([^\s:]+):(default|full|nothing|index (\w+))$/i.exec(part.trim()))
   if (found.includes(null)) return null
-  return found.map((one) => ({ pattern: one![1]!, identity: one![2]!.toLowerCase(), index: one![3] ?? null }))
+  return found.map((match) => ({ pattern: match![1]!, identity: match![2]!.toLowerCase(), index: match![3] ?? null }))
 }
 
 export function validatePostgresConfig(config: PostgresConfig, props: Props): Readonly<Record<string, string>> {

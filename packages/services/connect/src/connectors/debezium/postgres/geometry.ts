@@ -75,6 +75,6 @@ function encodeWkb(header: readonly number[], coordinates: readonly number[]): B
 /** PostGIS writes WKB in hex. A flag in the type says whether the SRID follows. */
 function parseExtendedWkb(hex: string): object {
   const wkb = Buffer.from(hex, 'hex')
-  const int = (at: number): number => (wkb[0] === 1 ? wkb.readInt32LE(at) : wkb.readInt32BE(at))
+  const int = (position: number): number => (wkb[0] === 1 ? wkb.readInt32LE(position) : wkb.readInt32BE(position))
   return { wkb, srid: (int(1) & 0x2000_0000) === 0 ? null : int(5) }
 }

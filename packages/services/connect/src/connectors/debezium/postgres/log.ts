@@ -93,8 +93,8 @@ export class PostgresLog {
     const checkpoint = this.#advance(lsn, kind)
     if (table === null || checkpoint === null) return []
     // A column may have become NOT NULL after this change. Its NULL must not turn into a zero.
-    const nulls = table.captured.layout.columns.flatMap((column, at) =>
-      column !== null && column.schema.optional !== true && after?.[at] === null ? column.name : [],
+    const nulls = table.captured.layout.columns.flatMap((column, index) =>
+      column !== null && column.schema.optional !== true && after?.[index] === null ? column.name : [],
     )
     if (nulls.length > 0) await this.#describe(relation, [...nullable, ...nulls])
     const change = { op: OPERATIONS[kind], before, after, source: this.#source(table, lsn) }

@@ -18,7 +18,7 @@ export async function preparePublication(
   const published = listed.filter(({ isPublished }) => isPublished)
   const isCovered = ({ id, ancestors, isPublished }: ListedTable): boolean =>
     isPublished || published.some((other) => other.ancestors.includes(id) || ancestors.includes(other.id))
-  for (const { schema, table, isPartitioned } of listed.filter((one) => !isCovered(one))) {
+  for (const { schema, table, isPartitioned } of listed.filter((candidate) => !isCovered(candidate))) {
     const advice = isPartitioned ? '. Set publish.via.partition.root=true, or choose its partitions' : ''
     tables.tableFilter.warnOnce(`an included table is not captured, because it is not in the publication${advice}`, {
       table: `${schema}.${table}`,
@@ -86,7 +86,7 @@ async function setIdentities(
   const matchers = rules.map(({ pattern }) => anyOf([pattern]))
   for (const table of tables) {
     const name = `${table.schema}.${table.table}`
-    const [rule, other] = rules.filter((_rule, at) => matchers[at]!(name))
+    const [rule, other] = rules.filter((_rule, index) => matchers[index]!(name))
     if (other !== undefined) throw new ConfigError(`two patterns of replica.identity.autoset.values match ${name}`)
     // The statement takes an exclusive lock, so it runs only when needed.
     if (rule === undefined || (rule.index === null && rule.identity.startsWith(table.identity))) continue

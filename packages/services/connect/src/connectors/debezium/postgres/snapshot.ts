@@ -73,7 +73,7 @@ async function* readRows(
     const table = await tables.current(listed)
     const { columns } = table.captured.layout
     // The user may lack permission to read excluded columns.
-    const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoteIdentifier(name)))
+    const selected = table.columns.map((name, index) => (columns[index] === null ? 'NULL' : quoteIdentifier(name)))
     const customQuery = tables.tableFilter.snapshotQuery([table.schema, table.table])
     await connection.query(
       `DECLARE page NO SCROLL CURSOR FOR ${customQuery ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
@@ -104,7 +104,7 @@ export function snapshotDatabase(connection: PostgresConnection, tables: Postgre
     },
     table: async ([schema, table]) => {
       const { captured, columns } = await tables.current({ schema, table })
-      const from = fromClause(listed.find((one) => one.schema === schema && one.table === table)!)
+      const from = fromClause(listed.find((candidate) => candidate.schema === schema && candidate.table === table)!)
       return {
         captured,
         from,

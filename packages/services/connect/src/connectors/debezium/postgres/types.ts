@@ -198,7 +198,7 @@ function bits(length: number): ColumnType {
 function hstore(mode: string): ColumnType {
   const pairs = (value: string): (readonly [string, string | null])[] => {
     const parts = splitElements(value, '=>, ')
-    return parts.flatMap((key, at) => (at % 2 === 0 ? [[key!, parts[at + 1] ?? null] as const] : []))
+    return parts.flatMap((key, index) => (index % 2 === 0 ? [[key!, parts[index + 1] ?? null] as const] : []))
   }
   const json = (value: string): string => {
     const members = inJavaOrder(pairs(value)).map((pair) => pair.map((part) => JSON.stringify(part)).join(':'))
@@ -229,7 +229,7 @@ function arrayOf(element: ColumnType | null, delimiter: string): ColumnType | nu
         'an array has more than one dimension, which the connector cannot read. Exclude the column with column.exclude.list',
       )
     }
-    return splitElements(inside, delimiter).map((one) => (one === null ? null : element.read(one)))
+    return splitElements(inside, delimiter).map((item) => (item === null ? null : element.read(item)))
   }
   return { schema: { type: 'array', items: optional(element.schema) }, read }
 }

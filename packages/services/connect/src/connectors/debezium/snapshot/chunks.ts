@@ -65,7 +65,9 @@ export class ChunkReader {
   /** The highest key, or null if the table is empty. Rows beyond it are new, and arrive through the log. */
   async lastKey(): Promise<Key | null> {
     const { columns } = this.#table.captured.layout
-    for (const at of this.#sortColumns.filter((one) => columns[one]?.schema.optional ?? columns[one] === null)) {
+    for (const at of this.#sortColumns.filter(
+      (column) => columns[column]?.schema.optional ?? columns[column] === null,
+    )) {
       const nulls = await this.#select(`${this.#quotedName(at)} IS NULL`, '', 1)
       if (nulls.length > 0) {
         throw new ConfigError(
@@ -89,9 +91,10 @@ export class ChunkReader {
 
   async #select(condition: string, direction: string, limit: number): Promise<readonly TextRow[]> {
     const { columns, captured, from } = this.#table
-    const isNeeded = (at: number): boolean => captured.layout.columns[at] !== null || this.#sortColumns.includes(at)
-    const selected = columns.map((column, at) => (isNeeded(at) ? column.selected : 'NULL')).join(', ')
-    const order = this.#sortColumns.map((at) => this.#quotedName(at) + direction).join(', ')
+    const isNeeded = (columnIndex: number): boolean =>
+      captured.layout.columns[columnIndex] !== null || this.#sortColumns.includes(columnIndex)
+    const selected = columns.map((column, index) => (isNeeded(index) ? column.selected : 'NULL')).join(', ')
+    const order = this.#sortColumns.map((columnIndex) => this.#quotedName(columnIndex) + direction).join(', ')
     return await this.#database.rows(
       `SELECT ${selected} FROM ${from} WHERE ${this.#filter} AND ${condition} ORDER BY ${order} LIMIT ${limit}`,
     )
@@ -100,22 +103,24 @@ export class ChunkReader {
   /** `strict` is the operator for all columns but the last. */
   #keyCondition(key: Key, strict: string, operator: string): string {
     if (key.length !== this.#sortColumns.length) throw new ConfigError('the key of the table has changed')
-    const names = this.#sortColumns.map((at) => this.#quotedName(at))
-    const values = this.#sortColumns.map((at, keyIndex) => this.#table.columns[at]!.literal(key[keyIndex]!))
+    const names = this.#sortColumns.map((columnIndex) => this.#quotedName(columnIndex))
+    const values = this.#sortColumns.map((columnIndex, keyIndex) =>
+      this.#table.columns[columnIndex]!.literal(key[keyIndex]!),
+    )
     if (this.#database.comparesRows) return `(${names.join(', ')}) ${operator} (${values.join(', ')})`
-    const from = (at: number): string =>
-      at === names.length - 1
-        ? `${names[at]} ${operator} ${values[at]}`
-        : `(${names[at]} ${strict} ${values[at]} OR ${names[at]} = ${values[at]} AND ${from(at + 1)})`
+    const from = (keyIndex: number): string =>
+      keyIndex === names.length - 1
+        ? `${names[keyIndex]} ${operator} ${values[keyIndex]}`
+        : `(${names[keyIndex]} ${strict} ${values[keyIndex]} OR ${names[keyIndex]} = ${values[keyIndex]} AND ${from(keyIndex + 1)})`
     return from(0)
   }
 
-  #quotedName(at: number): string {
-    return quoteIdentifier(this.#table.columns[at]!.name)
+  #quotedName(columnIndex: number): string {
+    return quoteIdentifier(this.#table.columns[columnIndex]!.name)
   }
 
   #keyOf(row: TextRow): Key {
-    return this.#sortColumns.map((at) => row[at]!)
+    return this.#sortColumns.map((columnIndex) => row[columnIndex]!)
   }
 }
 
@@ -139,7 +144,7 @@ export class Chunk {
     const { name, names } = table.layout
     if (name.join('.') !== this.#table.captured.layout.name.join('.')) return
     if (op === 't') return this.#rows.clear()
-    const known = after?.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text)) ?? null
+    const known = after?.map((text, index) => (text === undefined ? (before?.[index] ?? undefined) : text)) ?? null
     const [from, to] = [before, known].map((row) => (row === null ? null : identityOf(table, this.#keyColumns, row)))
     const row = this.#rows.get(to ?? '') ?? this.#rows.get(from ?? '')
     if (from !== to) this.#rows.delete(from ?? '')
@@ -148,7 +153,7 @@ export class Chunk {
     const values = this.#table.columns.map((column) => known[names.indexOf(column.name)])
     this.#rows.set(
       to!,
-      values.map((text, at) => (text === undefined ? row[at] : text)),
+      values.map((text, index) => (text === undefined ? row[index] : text)),
     )
   }
 

@@ -65,8 +65,8 @@ export class IncrementalSnapshots {
     this.#pending?.chunk.apply(seen)
     const { op, before, after } = seen.change
     if (!isSignalTable(config, name) || (op !== 'c' && op !== 'd')) return []
-    const [id = null, type = null, data = null] = (after ?? before!).map((text, at) =>
-      typeof text === 'string' ? String(columns[at]?.read(text)) : null,
+    const [id = null, type = null, data = null] = (after ?? before!).map((text, index) =>
+      typeof text === 'string' ? String(columns[index]?.read(text)) : null,
     )
     if (id === this.#pending?.watermark && (op === 'd') === this.#deletesWatermarks) {
       const { chunk } = this.#pending
@@ -134,8 +134,8 @@ export class IncrementalSnapshots {
   async #readChunk({ table, filter, surrogateKey }: Job, database: SnapshotDatabase): Promise<void> {
     const { config } = this.#context
     const names = await database.names()
-    const name = names.find((one) => one.join('.') === table)
-    const signals = names.find((one) => isSignalTable(config, one))
+    const name = names.find((candidate) => candidate.join('.') === table)
+    const signals = names.find((name) => isSignalTable(config, name))
     if (name === undefined || signals === undefined) {
       throw new ConfigError('the table or the signal table no longer exists')
     }
@@ -185,10 +185,10 @@ function serializeState({ jobs, ...progress }: State): Fields {
 
 function parseState(offset: Fields): State {
   const tables = JSON.parse((offset[TABLES_FIELD] as string | undefined) ?? '[]') as Record<string, string | null>[]
-  const jobs = tables.map((one) => ({
-    table: one[`${TABLES_FIELD}_id`]!,
-    filter: one[`${TABLES_FIELD}_additional_condition`] ?? '',
-    surrogateKey: one[`${TABLES_FIELD}_surrogate_key`] ?? '',
+  const jobs = tables.map((table) => ({
+    table: table[`${TABLES_FIELD}_id`]!,
+    filter: table[`${TABLES_FIELD}_additional_condition`] ?? '',
+    surrogateKey: table[`${TABLES_FIELD}_surrogate_key`] ?? '',
   }))
   return { ...IDLE, ...(JSON.parse((offset[PROGRESS_FIELD] as string | undefined) ?? '{}') as Partial<State>), jobs }
 }

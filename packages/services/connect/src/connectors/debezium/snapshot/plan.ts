@@ -44,7 +44,7 @@ export function columnReorderer({ layout }: CapturedTable, selected: readonly st
     )
   }
   const indexes = layout.columns.map((column) => (column === null ? -1 : selected.indexOf(column.name)))
-  return (row) => indexes.map((at) => row[at] ?? null)
+  return (row) => indexes.map((columnIndex) => row[columnIndex] ?? null)
 }
 
 interface Row {

@@ -32,11 +32,11 @@ export function parseSnapshotRequest({ data }: Signal): SnapshotRequest {
   if (requireString(fields['type'] ?? 'incremental', 'type').toLowerCase() !== 'incremental') {
     throw new ConfigError('only incremental snapshots are supported')
   }
-  const tables = requireArray(fields['data-collections'], 'data-collections').map((one) =>
-    matcherOf(one, 'data-collections'),
+  const tables = requireArray(fields['data-collections'], 'data-collections').map((pattern) =>
+    matcherOf(pattern, 'data-collections'),
   )
-  const conditions = requireArray(fields['additional-conditions'], 'additional-conditions').map((one) => {
-    const { 'data-collection': table, filter } = isFields(one) ? one : {}
+  const conditions = requireArray(fields['additional-conditions'], 'additional-conditions').map((condition) => {
+    const { 'data-collection': table, filter } = isFields(condition) ? condition : {}
     return { matches: matcherOf(table, 'data-collection'), filter: requireString(filter, 'filter') }
   })
   const common = requireString(fields['additional-condition'] ?? '', 'additional-condition')

@@ -66,7 +66,8 @@ function matchesFormats(
   const hashes = server.isMariaDb ? indexes.filter(({ isUnique }) => isUnique).length : 0
   if (formats.length < columns.length || hidden.length > hashes) return false
   return (
-    hidden.every(({ type }) => type === Type.longLong) && columns.every((one, at) => matchesFormat(one, formats[at]!))
+    hidden.every(({ type }) => type === Type.longLong) &&
+    columns.every((column, index) => matchesFormat(column, formats[index]!))
   )
 }
 
@@ -76,13 +77,14 @@ function matchesFormats(
  */
 export function definitionAt(map: TableMap, known: TableDefinition | null, server: Server): TableDefinition | null {
   const logged = loggedTable(map, server)
-  const isRequired = (at: number): boolean => ((map.metadata[at >> 3]! >> (at & 7)) & 1) === 0
-  const hasNames = known?.columns.every(({ name }, at) => isSameName(name, logged?.columns[at]?.name ?? name))
+  const isRequired = (columnIndex: number): boolean =>
+    ((map.metadata[columnIndex >> 3]! >> (columnIndex & 7)) & 1) === 0
+  const hasNames = known?.columns.every(({ name }, index) => isSameName(name, logged?.columns[index]?.name ?? name))
   const table = known !== null && hasNames === true && matchesFormats(known, map.formats, server) ? known : logged
   if (table === null) return null
-  const columns = table.columns.map((column, at) => {
-    const { labels, isUnsigned, charset } = logged?.columns[at] ?? column
-    return { ...column, labels, isUnsigned, charset, isRequired: isRequired(at) }
+  const columns = table.columns.map((column, index) => {
+    const { labels, isUnsigned, charset } = logged?.columns[index] ?? column
+    return { ...column, labels, isUnsigned, charset, isRequired: isRequired(index) }
   })
   return { ...table, columns }
 }
@@ -126,29 +128,31 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   const labels = { enum: listOf(MetadataField.enums, strings), set: listOf(MetadataField.sets, strings) }
   const shapes = numbers(MetadataField.geometries)
   let numeric = 0
-  const columns = listOf(MetadataField.names, (cursor) => cursor.bytes(cursor.length()).toString()).map((name, at) => {
-    const column: MySqlColumn = { name, ...typeOf(formats[at]!) }
-    const { type } = column
-    if (/int$|float|double|decimal|year/.test(type)) {
-      const ordinal = numeric++
-      return {
-        ...column,
-        isUnsigned: ((fields.get(MetadataField.signs)![ordinal >> 3]! << (ordinal & 7)) & 0x80) !== 0,
+  const columns = listOf(MetadataField.names, (cursor) => cursor.bytes(cursor.length()).toString()).map(
+    (name, index) => {
+      const column: MySqlColumn = { name, ...typeOf(formats[index]!) }
+      const { type } = column
+      if (/int$|float|double|decimal|year/.test(type)) {
+        const ordinal = numeric++
+        return {
+          ...column,
+          isUnsigned: ((fields.get(MetadataField.signs)![ordinal >> 3]! << (ordinal & 7)) & 0x80) !== 0,
+        }
       }
-    }
-    if (type === 'enum' || type === 'set') {
-      const decode = decoderOf(labelCharset()) ?? String
-      return { ...column, labels: labels[type].shift()!.map((label) => decode(label)) }
-    }
-    if (/char$|text$/.test(type)) return withCharset(column, textCharset())
-    if (type === 'vector' || (type === 'geometry' && server.isMariaDb)) textCharset()
-    return type === 'geometry' ? { ...column, type: GEOMETRIES[shapes.shift()!]! } : column
-  })
+      if (type === 'enum' || type === 'set') {
+        const decode = decoderOf(labelCharset()) ?? String
+        return { ...column, labels: labels[type].shift()!.map((label) => decode(label)) }
+      }
+      if (/char$|text$/.test(type)) return withCharset(column, textCharset())
+      if (type === 'vector' || (type === 'geometry' && server.isMariaDb)) textCharset()
+      return type === 'geometry' ? { ...column, type: GEOMETRIES[shapes.shift()!]! } : column
+    },
+  )
   const key = [
     ...numbers(MetadataField.key),
-    ...numbers(MetadataField.keyWithPrefixes).filter((_one, at) => at % 2 === 0),
+    ...numbers(MetadataField.keyWithPrefixes).filter((_one, index) => index % 2 === 0),
   ]
-  const index = { name: PRIMARY, columns: key.map((at) => columns[at]!.name), isUnique: true }
+  const index = { name: PRIMARY, columns: key.map((columnIndex) => columns[columnIndex]!.name), isUnique: true }
   const shown = server.isMariaDb ? columns.filter(({ name }) => !/^DB_ROW_HASH_\d+$/.test(name)) : columns
   return { charset: 'binary', columns: shown, indexes: key.length === 0 ? [] : [index] }
 }
@@ -158,7 +162,7 @@ function charsetReader([defaultId, ...pairs]: number[], all: readonly number[], 
   let ordinal = -1
   return () => {
     ordinal++
-    const exception = pairs.findIndex((one, at) => at % 2 === 0 && one === ordinal)
+    const exception = pairs.findIndex((pair, index) => index % 2 === 0 && pair === ordinal)
     const id = all[ordinal] ?? (exception < 0 ? defaultId : pairs[exception + 1])
     const charset = charsets.get(id ?? -1)
     if (charset === undefined) throw new DataError(`the binary log has the unknown collation ${id}`)

@@ -241,12 +241,12 @@ function decompress(cursor: BinlogCursor): Buffer {
 
 /** Columns that are not in the log are undefined. */
 function readRow(formats: readonly ColumnFormat[], present: Buffer, cursor: BinlogCursor): TextRow {
-  const isSet = (bits: Buffer, at: number): boolean => ((bits[at >> 3]! >> (at & 7)) & 1) === 1
-  const isPresent = formats.map((_format, at) => isSet(present, at))
+  const isSet = (bits: Buffer, bitIndex: number): boolean => ((bits[bitIndex >> 3]! >> (bitIndex & 7)) & 1) === 1
+  const isPresent = formats.map((_format, index) => isSet(present, index))
   const nulls = cursor.bytes(Math.ceil(isPresent.filter(Boolean).length / 8))
   let ordinal = 0
-  return formats.map((format, at) => {
-    if (!isPresent[at]) return undefined
+  return formats.map((format, index) => {
+    if (!isPresent[index]) return undefined
     return isSet(nulls, ordinal++) ? null : readValue(format, cursor)
   })
 }

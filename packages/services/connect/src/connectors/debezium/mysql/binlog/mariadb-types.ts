@@ -15,11 +15,11 @@ function uuid(bytes: Buffer): string {
 
 /** The longest run of zeros becomes `::`. Embedded IPv4 addresses keep their dotted form. */
 function inet6(bytes: Buffer): string {
-  const words = Array.from({ length: 8 }, (_none, at) => bytes.readUInt16BE(at * 2))
+  const words = Array.from({ length: 8 }, (_none, index) => bytes.readUInt16BE(index * 2))
   let start = 0
   let length = 0
   for (const from of words.keys()) {
-    const end = words.findIndex((word, at) => at >= from && word !== 0)
+    const end = words.findIndex((word, index) => index >= from && word !== 0)
     const zeros = (end < 0 ? words.length : end) - from
     if (zeros > length) [start, length] = [from, zeros]
   }

@@ -71,7 +71,9 @@ function parseType(tokens: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColu
   const type = parseTypeName(tokens, mode)
   const items = tokens.group() ?? []
   // The server strips trailing spaces.
-  if (type === 'enum' || type === 'set') return { type, labels: items.map((one) => parseLabel(one).replace(/ +$/, '')) }
+  if (type === 'enum' || type === 'set') {
+    return { type, labels: items.map((item) => parseLabel(item).replace(/ +$/, '')) }
+  }
   const [length, scale] = items.map((item) => Number(item.next()?.text))
   if (type === 'float' && scale === undefined) return { type: (length ?? 0) > 24 ? 'double' : 'float' }
   if (type === 'decimal') return { type, length: length === 0 ? 10 : (length ?? 10), scale: scale ?? 0 }

@@ -109,8 +109,8 @@ export class Tokens {
   /** Tests whether the next tokens match a phrase: space-separated, upper-case keywords or symbols. */
   isAt(...phrases: readonly string[]): boolean {
     return phrases.some((phrase) =>
-      phrase.split(' ').every((word, at) => {
-        const token = this.#tokens[this.#position + at]
+      phrase.split(' ').every((word, index) => {
+        const token = this.#tokens[this.#position + index]
         return (token?.kind === 'word' || token?.kind === 'symbol') && token.text.toUpperCase() === word
       }),
     )
