@@ -6,7 +6,7 @@ import { NodeClock, NodeRandom } from '@ottla/io-node'
 import { MemoryDisk, ProcessNetwork, SimNetwork } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { formatStorage } from '@ottla/raft'
-import { formatRecords, KafkaNode } from '@ottla/server/portable'
+import { createBootstrapRecords, KafkaNode } from '@ottla/server/portable'
 
 const DATA_DIR = '/data'
 const NODE_IDS = [1, 2, 3]
@@ -69,7 +69,7 @@ export class PlaygroundBroker {
       nodeId: this.id,
       clusterId: this.#cluster.id,
       controllerEndpoints: null,
-      bootstrapRecords: formatRecords()!,
+      bootstrapRecords: createBootstrapRecords()!,
     })
   }
 

@@ -1,6 +1,6 @@
 /** All nodes of a run: one combined node, several of them, or controllers and brokers on machines of their own. */
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
-import { formatRecords } from '@ottla/server'
+import { createBootstrapRecords } from '@ottla/server'
 import { LOG_DIR, NodeProcess, type NodeProcessOptions } from './node-process.ts'
 import { CONTROLLER_PORT, hostsOf, SHAPES } from './shapes.ts'
 import type { World } from './world.ts'
@@ -79,7 +79,7 @@ export class Cluster {
       clusterId: CLUSTER_ID,
       controllerEndpoints: null,
       ...(roles === 'broker' || initialVoters === null ? {} : { initialVoters }),
-      bootstrapRecords: formatRecords()!,
+      bootstrapRecords: createBootstrapRecords()!,
     })
     node.directoryId = formatted!.directoryId
   }

@@ -154,7 +154,7 @@ export class LogCore {
   }
 
   /** See PartitionLog. */
-  get flushedOffset(): number {
+  get storedOffset(): number {
     return this.durability === 'fsync' ? this.offsets.recoveryPoint : this.offsets.writtenOffset
   }
 
@@ -297,7 +297,7 @@ export class LogCore {
     this.#producers = producers
   }
 
-  /** See `PartitionLog.onFlushed`. */
+  /** See `PartitionLog.onStored`. */
   onChanged(listener: () => void): () => void {
     this.#listeners = [...this.#listeners, listener]
     return () => {
@@ -313,7 +313,7 @@ export class LogCore {
     }
   }
 
-  /** Calls the listeners after `flushedOffset` or the log start moved, or the state changed. */
+  /** Calls the listeners after `storedOffset` or the log start moved, or the state changed. */
   notify(): void {
     this.#assertEndsAgree()
     for (const listener of this.#listeners) listener()

@@ -51,7 +51,7 @@ const noop = (): void => {}
 
 /**
  * All ends are exclusive, and only a truncation moves one back. `logStartOffset <= lastStableOffset <= highWatermark <=
- * endOffset`, and `flushedOffset <= writtenOffset <= endOffset`.
+ * endOffset`, and `storedOffset <= writtenOffset <= endOffset`.
  */
 export class PartitionLog {
   readonly topic: string
@@ -230,8 +230,8 @@ export class PartitionLog {
     return this.#log.offsets.writtenOffset
   }
   /** All records below this offset are stored according to the durability policy. The leader may acknowledge them. */
-  get flushedOffset(): number {
-    return this.#log.flushedOffset
+  get storedOffset(): number {
+    return this.#log.storedOffset
   }
   /** All records below this offset are flushed with fdatasync, independent of the policy. */
   get recoveryPoint(): number {
@@ -320,10 +320,10 @@ export class PartitionLog {
   }
 
   /**
-   * Calls `listener` after `flushedOffset` or the log start moved, or the state changed. Returns a function that
+   * Calls `listener` after `storedOffset` or the log start moved, or the state changed. Returns a function that
    * removes the listener.
    */
-  onFlushed(listener: () => void): () => void {
+  onStored(listener: () => void): () => void {
     return this.#log.onChanged(listener)
   }
 

@@ -58,9 +58,9 @@ describe('durability', () => {
     const log = await openLog(world)
     const before = counter.count
     const seen: number[] = []
-    log.onFlushed(() => seen.push(log.flushedOffset))
+    log.onStored(() => seen.push(log.storedOffset))
     put(log, ...numbered(0, 100))
-    expect(log.flushedOffset).toBe(0)
+    expect(log.storedOffset).toBe(0)
     await world.clock.settle()
     expect(seen).toEqual([100])
     expect(counter.count - before).toBe(1)
@@ -72,7 +72,7 @@ describe('durability', () => {
     const log = await openLog(world, { config: config({ durability: 'os' }) })
     put(log, 'a')
     await world.clock.settle()
-    expect([log.flushedOffset, log.recoveryPoint]).toEqual([1, 0])
+    expect([log.storedOffset, log.recoveryPoint]).toEqual([1, 0])
     await world.clock.drive(log.flush())
     expect(log.recoveryPoint).toBe(1)
   })
@@ -83,7 +83,7 @@ describe('durability', () => {
       const log = await openLog(world, { config: config(settings) })
       world.sim.latency = (operation) => (operation === 'sync' ? 10 : 0)
       put(log, 'a')
-      while (log.flushedOffset === 0) await world.clock.runFor(1)
+      while (log.storedOffset === 0) await world.clock.runFor(1)
       expect(world.sim.unsyncedBytes('/logs/t-0/00000000000000000000.log')).toBe(0)
     })
 
@@ -101,7 +101,7 @@ describe('durability', () => {
     const log = await openLog(world, { config: config({ durability: 'os', flushMessages: 3 }) })
     put(log, 'a', 'b')
     await world.clock.settle()
-    expect([log.flushedOffset, log.recoveryPoint]).toEqual([2, 0])
+    expect([log.storedOffset, log.recoveryPoint]).toEqual([2, 0])
     put(log, 'c')
     await world.clock.settle()
     expect(log.recoveryPoint).toBe(3)
@@ -117,7 +117,7 @@ describe('durability', () => {
     const world = makeWorld()
     const log = await openLog(world, { config: config({ durability: 'os', flushMessages: 1 }) })
     put(log, 'a')
-    expect(log.flushedOffset).toBe(0)
+    expect(log.storedOffset).toBe(0)
     await world.clock.settle()
     expect(log.recoveryPoint).toBe(1)
   })
@@ -136,9 +136,9 @@ describe('durability', () => {
     await world.clock.runFor(9)
     expect(2 - gate.getValue()).toBe(2)
     await world.clock.runFor(11)
-    expect(logs.filter((log) => log.flushedOffset === 2)).toHaveLength(4)
+    expect(logs.filter((log) => log.storedOffset === 2)).toHaveLength(4)
     await world.clock.runFor(10)
-    expect(logs.every((log) => log.flushedOffset === 2)).toBe(true)
+    expect(logs.every((log) => log.storedOffset === 2)).toBe(true)
     expect(2 - gate.getValue()).toBe(0)
   })
 })
@@ -204,7 +204,7 @@ describe('reading', () => {
     for (const options of [{}, { shared: FORGETFUL }]) {
       const world = makeWorld()
       const log = await openLog(world, options)
-      const raft = { origin: 'raft', leaderEpoch: 0 } as const
+      const raft = { origin: 'replication', leaderEpoch: 0 } as const
       const retainer = { retain: () => {}, release: () => {}, retainedBytes: 40_000 }
       const large = 'x'.repeat(40_000)
       log.append(batch([large], { baseOffset: 0, leaderEpoch: 0 }), { ...raft, retainer })
@@ -350,7 +350,7 @@ describe('segments', () => {
     const log = await openLog(world)
     put(log, 'a')
     const far = batch(['b'], { baseOffset: 2 ** 31 + 5, leaderEpoch: 0 })
-    expect(log.append(far, { origin: 'raft', leaderEpoch: 0 }).errorCode).toBe(0)
+    expect(log.append(far, { origin: 'replication', leaderEpoch: 0 }).errorCode).toBe(0)
     await world.clock.settle()
     expect(log.segmentCount).toBe(2)
     expect(world.sim.paths()).toContain(`/logs/t-0/${String(2 ** 31 + 5).padStart(20, '0')}.log`)
@@ -526,7 +526,7 @@ describe('truncation', () => {
       }
       log.updateHighWatermark(30)
       await world.clock.drive(log.truncateTo(12))
-      expect([log.endOffset, log.highWatermark, log.flushedOffset, log.latestEpoch]).toEqual([12, 12, 12, 1])
+      expect([log.endOffset, log.highWatermark, log.storedOffset, log.latestEpoch]).toEqual([12, 12, 12, 1])
       const next = batch(['new'], { ...producer, baseSequence: 12 })
       expect(log.append(next, { origin: 'client', leaderEpoch: 3 })).toMatchObject({ errorCode: 0, baseOffset: 12 })
       await world.clock.settle()
@@ -598,10 +598,10 @@ describe('a failing disk', () => {
     await world.clock.settle()
     world.sim.capacityBytes = world.sim.usedBytes + 100
     const states: string[] = []
-    log.onFlushed(() => states.push(log.state))
+    log.onStored(() => states.push(log.state))
     put(log, 'x'.repeat(200), 'y')
     await world.clock.settle()
-    expect([log.state, log.endOffset, log.flushedOffset]).toEqual(['full', 5, 5])
+    expect([log.state, log.endOffset, log.storedOffset]).toEqual(['full', 5, 5])
     expect(states).toContain('full')
     expect(log.append(batch(['z']), CLIENT).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
     expect(await readValues(log)).toEqual(numbered(0, 5))
@@ -656,7 +656,7 @@ describe('a failing disk', () => {
     await expect(flush).rejects.toMatchObject({ code: 'EIO' })
     refuses(log)
     await world.clock.runFor(10_000)
-    expect([log.state, log.flushedOffset, failures.length]).toEqual(['failed', 1, 1])
+    expect([log.state, log.storedOffset, failures.length]).toEqual(['failed', 1, 1])
     expect((await log.read(0, 100)).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
   })
 

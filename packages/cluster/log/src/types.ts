@@ -131,10 +131,10 @@ export interface SharedLimits {
 
 /**
  * The origin of a batch. `client`: a producer; the batch is checked like in Kafka. `coordinator`: this broker; the
- * batch is trusted and gets its offset here. `raft`: Raft, or the leader that this log follows; the buffer has one or
- * more batches with final offsets and epochs.
+ * batch is trusted and gets its offset here. `replication`: a follower, a mirror or Raft; the buffer has one or more
+ * batches with final offsets and epochs.
  */
-export type AppendOrigin = 'client' | 'coordinator' | 'raft'
+export type AppendOrigin = 'client' | 'coordinator' | 'replication'
 
 /**
  * The reference count of a buffer. The log calls `retain` if it keeps bytes of the buffer, and later `release` once for
@@ -169,7 +169,7 @@ export interface AppendResult {
   readonly recordErrors: readonly RecordError[]
   /** -1 after an error. */
   readonly baseOffset: number
-  /** The last offset of the batch. The append is stored when `flushedOffset` is higher. -1 after an error. */
+  /** The last offset of the batch. The append is stored when `storedOffset` is higher. -1 after an error. */
   readonly lastOffset: number
   /** -1 with CreateTime. */
   readonly logAppendTimeMs: number

@@ -32,7 +32,7 @@ export interface CommittedBatch {
 /** Appends batches whose offsets and epochs are already assigned. The log may retain the buffer. */
 export function appendBatches(log: PartitionLog, batches: Buffer): AppendResult {
   const retainer = { retain: () => {}, release: () => {}, retainedBytes: batches.length }
-  return log.append(batches, { origin: 'raft', leaderEpoch: batchLeaderEpoch(batches, 0), retainer })
+  return log.append(batches, { origin: 'replication', leaderEpoch: batchLeaderEpoch(batches, 0), retainer })
 }
 
 /**

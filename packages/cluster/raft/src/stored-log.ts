@@ -75,7 +75,7 @@ export class StoredLog {
       { offset: recovered.committedOffset, fullyReplicatedOffset: recovered.fullyReplicatedOffset },
       (error) => this.#fail(error),
     )
-    this.#unsubscribe = this.#log.onFlushed(() => this.#onFlushed())
+    this.#unsubscribe = this.#log.onStored(() => this.#onFlushed())
   }
 
   /**
@@ -126,7 +126,7 @@ export class StoredLog {
    * only these.
    */
   get flushedOffset(): number {
-    return Math.min(this.#log.flushedOffset, this.#endOffset)
+    return Math.min(this.#log.storedOffset, this.#endOffset)
   }
 
   /** All records below this offset are committed. */

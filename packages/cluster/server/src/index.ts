@@ -44,9 +44,9 @@ export {
 } from './storage/rebuild-metadata.ts'
 export {
   controllerEndpoints,
+  createBootstrapRecords,
   DEFAULT_RELEASE,
   directoriesOf,
-  formatRecords,
   hasOtherControllers,
   healIdentity,
   openStorage,

@@ -1,3 +1,3 @@
 /** The browser entry point: a node without Node's disk, network and threads. */
 export { KafkaNode } from './kafka-node.ts'
-export { formatRecords } from './storage/storage.ts'
+export { createBootstrapRecords } from './storage/storage.ts'

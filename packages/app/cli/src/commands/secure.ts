@@ -5,7 +5,7 @@ import { parseProperties, randomUuid } from '@ottla/base'
 import { CliError, ottlaCommand } from '@ottla/host/process'
 import { BrokerConfig } from '@ottla/metadata'
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
-import { controllerEndpoints, formatRecords, NodeClock, NodeDisk, NodeRandom } from '@ottla/server'
+import { controllerEndpoints, createBootstrapRecords, NodeClock, NodeDisk, NodeRandom } from '@ottla/server'
 import type { Command } from 'commander'
 import { print } from '../client/print.ts'
 import { CertificateAuthority } from '../secure/certificates.ts'
@@ -122,7 +122,7 @@ async function writeCluster(dir: string, nodes: readonly PlannedNode[], { user, 
       clusterId,
       controllerEndpoints: null,
       ...(node.isController ? { initialVoters: voters } : {}),
-      bootstrapRecords: [...formatRecords()!, admin],
+      bootstrapRecords: [...createBootstrapRecords()!, admin],
     })
   }
 }

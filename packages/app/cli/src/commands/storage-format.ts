@@ -9,9 +9,9 @@ import { METADATA_VERSION_FEATURE, metadataVersionNamed, metadataVersionOf, supp
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
 import {
   controllerEndpoints,
+  createBootstrapRecords,
   DEFAULT_RELEASE,
   directoriesOf,
-  formatRecords,
   hasOtherControllers,
   NodeClock,
   NodeDisk,
@@ -48,7 +48,7 @@ export async function formatDirectories(config: BrokerConfig, options: FormatOpt
     throw new CliError(`invalid cluster id ${options.clusterId}. Generate one with \`ottla storage random-uuid\``)
   }
   const { release, levels } = featuresOf(options)
-  const features = formatRecords(release, levels)
+  const features = createBootstrapRecords(release, levels)
   if (features === null) throw new CliError(`unknown release version ${release}`)
   const users = await Promise.all(options.addScram.map(scramUser))
   const disk = new NodeDisk()

@@ -6,7 +6,15 @@ import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT, SQL_PORT } from '@ottla/host
 import { CliError } from '@ottla/host/process'
 import { readMetaProperties } from '@ottla/log'
 import { formatStorage } from '@ottla/raft'
-import { DEV_TIERING, devProperties, formatRecords, NodeClock, NodeDisk, NodeNetwork, NodeRandom } from '@ottla/server'
+import {
+  createBootstrapRecords,
+  DEV_TIERING,
+  devProperties,
+  NodeClock,
+  NodeDisk,
+  NodeNetwork,
+  NodeRandom,
+} from '@ottla/server'
 
 export interface LocalNode {
   readonly id: number
@@ -65,7 +73,7 @@ export async function prepareLocalCluster(options: LocalClusterOptions): Promise
       nodeId: node.id,
       clusterId,
       controllerEndpoints: null,
-      bootstrapRecords: formatRecords()!,
+      bootstrapRecords: createBootstrapRecords()!,
       ignoreFormatted: true,
     })
   }

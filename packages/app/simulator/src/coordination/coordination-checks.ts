@@ -58,7 +58,7 @@ export class CoordinationChecks {
         (append) =>
           function (this: PartitionLog, bytes, options) {
             const result = append.call(this, bytes, options)
-            const isLeader = options.origin !== 'raft'
+            const isLeader = options.origin !== 'replication'
             if (isLeader && !IGNORED_TOPICS.test(this.topic)) batches.appended(this, options.leaderEpoch, result, bytes)
             return result
           },

@@ -106,7 +106,7 @@ export class RoleChecks {
         function (this: PartitionLog, records, options) {
           const { endOffset } = this
           const result = append.call(this, records, options)
-          const isCopied = options.origin === 'raft' && result.errorCode === ErrorCode.NONE
+          const isCopied = options.origin === 'replication' && result.errorCode === ErrorCode.NONE
           if (isCopied && this.config.cleanupCompact) copied(this, endOffset, records)
           return result
         },
@@ -145,8 +145,8 @@ export class RoleChecks {
       this.#rules.must('I5', isAwaited, () => `${nameOf(partition)}: the leader ${node.id} does not wait for ${id}`)
       const copy = this.#replicaLogOn(id, partition)
       if (copy === null) continue
-      const hasAll = copy.flushedOffset >= end && committed.matches(copy, end - 1)
-      const text = (): string => `${nameOf(partition)} ends at ${copy.flushedOffset} on broker ${id}`
+      const hasAll = copy.storedOffset >= end && committed.matches(copy, end - 1)
+      const text = (): string => `${nameOf(partition)} ends at ${copy.storedOffset} on broker ${id}`
       this.#rules.must('I1', hasAll, () => `${text()}, but ${end} is committed`)
     }
   }

@@ -21,7 +21,7 @@ export interface VersionRules {
 type Check = (stored: Framed) => void
 
 /** `newer` are the versions whose rules the records of `own` must obey too. */
-export function compileHiddenFields(own: VersionRules, newer: readonly VersionRules[]): Check {
+export function compileRuleBypassCheck(own: VersionRules, newer: readonly VersionRules[]): Check {
   if (own.known.schemaType === 'PROTOBUF' && own.rules.length > 0) return protobufCheck(own)
   const others = newer.filter(
     ({ known, rules }) => known !== own.known && known.schemaType === 'JSON' && rules.length > 0,

@@ -8,7 +8,7 @@ import { withBudget } from '../work.ts'
 import { checkEncryptedFields, encryptsFields, findRuleBypass, findUncoveredField } from './check.ts'
 import { compileConditions } from './conditions.ts'
 import { mapFields } from './fields.ts'
-import { compileHiddenFields } from './hidden-fields.ts'
+import { compileRuleBypassCheck } from './hidden-fields.ts'
 import { appliesTo, isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
 
 export interface Versions {
@@ -39,7 +39,7 @@ export function compileStoredCheck({
   const ofFields = (rules: readonly Rule[]): Rule[] => rules.filter(({ type }) => type === 'CEL_FIELD')
   const encrypting = (known: KnownSchema): Rule[] => rulesFor(known.ruleSet, 'WRITE').filter(encryptsFields)
   const isOpaque = rulesFor(own.ruleSet, 'WRITE').some(({ type }) => type === 'ENCRYPT_PAYLOAD')
-  const refuseHidden = compileHiddenFields(
+  const refuseHidden = compileRuleBypassCheck(
     { known: own, rules: [...ofFields(conditions.checked), ...encrypting(own)] },
     [
       { known: lastBeforeMigration, rules: ofFields(required) },

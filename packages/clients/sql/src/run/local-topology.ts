@@ -30,7 +30,9 @@ export class LocalTopology {
     this.#runner = new TopologyRunner(topology, { ...options, now: () => 0 })
   }
 
-  /** Feeds a row to the source at index `sourceIndex`. `partitionTime` is the newest time before it in its partition. */
+  /**
+   * Feeds a row to the source at index `sourceIndex`. `partitionTime` is the newest time before it in its partition.
+   */
   process(sourceIndex: number, row: Row, partitionTime = -1): Awaitable<void> {
     const topic = (this.#topics[sourceIndex] ??= topicOf(sourceIndex))
     const offset = this.#nextOffset++

@@ -91,7 +91,7 @@ export class ActiveTask {
       const ceiling = input.ceilings.take(position)
       if (ceiling !== undefined) watermarks.ceilings.set(input.topic, ceiling)
       watermarks.raise(input.topic, input.watermarks.take(position) ?? -1)
-      if (input.idleAt !== null) watermarks.idleTopics.set(input.topic, input.idleAt)
+      if (input.idlePeriod !== null) watermarks.idleTopics.set(input.topic, input.idlePeriod)
     }
     // A merged topic with fewer partitions sends this task nothing, so it must not hold the task back.
     const absent = this.task.topics.filter((topic) => !this.inputs.some((input) => input.topic === topic))

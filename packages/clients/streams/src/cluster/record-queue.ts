@@ -36,7 +36,7 @@ export class RecordQueue {
   /** Records from this offset on wait for a table. See `TableBarrier`. */
   offsetLimit: number = Infinity
   /** While this topic and all upstream of it are idle: the time of the last check, in multiples of the idle timeout. */
-  idleAt: number | null = null
+  idlePeriod: number | null = null
   readonly watermarks: PendingTimes = new PendingTimes()
   /** See `TaskWatermarks.ceilings`. */
   readonly ceilings: PendingTimes = new PendingTimes()

@@ -91,7 +91,7 @@ export class WatermarkTracker {
       if (isUpstreamIdle && partitionsOf(topic).every(({ quietMs }) => quietMs > 0)) idleTopics.add(topic)
     }
     for (const input of this.#inputs.values()) {
-      input.idleAt = idleTopics.has(input.topic) ? nowMs / this.#idleTimeoutMs : null
+      input.idlePeriod = idleTopics.has(input.topic) ? nowMs / this.#idleTimeoutMs : null
     }
   }
 

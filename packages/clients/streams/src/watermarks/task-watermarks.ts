@@ -22,11 +22,11 @@ export interface WatermarkSettings {
 
 /** The watermarks of one task's inputs and stores. They are committed with its offsets. */
 export class TaskWatermarks {
-  /** The inputs for which all upstream partitions are idle, with their `RecordQueue.idleAt`. */
+  /** The inputs for which all upstream partitions are idle, with their `RecordQueue.idlePeriod`. */
   readonly idleTopics: Map<string, number> = new Map()
   /** For inputs that other applications interleave: the time that neither lateness nor the watermark may exceed. */
   readonly ceilings: Map<string, number> = new Map()
-  readonly #pendingExpiry = new Map<string, { topics: string; idleAt: number; time: number }>()
+  readonly #pendingExpiry = new Map<string, { topics: string; idlePeriod: number; time: number }>()
   readonly #topology: Topology
   readonly #settings: WatermarkSettings
   readonly #metadata: OffsetMetadata
@@ -125,14 +125,14 @@ export class TaskWatermarks {
    */
   #timeWithoutIdle(name: string, inputs: Inputs): number {
     const idle = [...inputs.keys()].filter((topic) => this.idleTopics.has(topic))
-    const idleAt = Math.min(...idle.map((topic) => this.idleTopics.get(topic)!))
+    const idlePeriod = Math.min(...idle.map((topic) => this.idleTopics.get(topic)!))
     const pending = this.#pendingExpiry.get(name)
     const isStillIdle = idle.length > 0 && pending?.topics === idle.join()
-    if (isStillIdle && idleAt < pending.idleAt + 1) return -1
+    if (isStillIdle && idlePeriod < pending.idlePeriod + 1) return -1
     const active = new Map([...inputs].filter(([topic]) => !idle.includes(topic)))
     this.#pendingExpiry.set(name, {
       topics: idle.join(),
-      idleAt,
+      idlePeriod,
       time: combineWatermarks(active, (topic) => this.ofTopic(topic)),
     })
     return isStillIdle ? pending.time : -1

@@ -280,7 +280,7 @@ describe("a follower's session across a leader epoch", () => {
     })
     follower.seek(0, 1)
     await follower.poll()
-    expect(partitionOf(node, 'orders').leaderRole!.isr.endOffsetOf(2)).toBe(-1)
+    expect(partitionOf(node, 'orders').leaderRole!.isr.followerEndOffset(2)).toBe(-1)
   })
 })
 

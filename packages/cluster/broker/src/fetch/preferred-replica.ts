@@ -28,7 +28,7 @@ export function preferredReplica(
     const broker = cluster.broker(id)
     const isSameRackFollower = id !== registration.leader && broker?.rack === rack && !broker.fenced
     if (!isSameRackFollower || !broker.listeners.has(listenerName)) continue
-    const end = leaderRole.isr.endOffsetOf(id)
+    const end = leaderRole.isr.followerEndOffset(id)
     if (end <= bestEnd) continue
     best = id
     bestEnd = end

@@ -18,7 +18,7 @@ const FENCED: LeaderOffset = { errorCode: FENCED_LEADER_EPOCH, offset: -1 }
 
 describe('mayFetch', () => {
   const directory = 'ZuH1bTDpQdGRAxe4S5-sdw'
-  const log = { state: 'online', flushedOffset: 10, endOffset: 10 } as const
+  const log = { state: 'online', storedOffset: 10, endOffset: 10 } as const
   const ready = {
     brokerEpoch: 7,
     broker: { epoch: 7, directories: [directory] },
@@ -46,7 +46,7 @@ describe('mayFetch', () => {
     ['the replica is reported as lost', { directory: DIRECTORY_LOST }],
     ['a backoff lasts', { notBeforeMs: 101 }],
     ['the disk is full', { log: { ...log, state: 'full' } }],
-    ['records are not flushed', { log: { ...log, flushedOffset: 9 } }],
+    ['records are not flushed', { log: { ...log, storedOffset: 9 } }],
   ])('waits while %s', (_, changes) => {
     expect(mayFetch({ ...ready, ...changes }, 100)).toBe(false)
   })

@@ -13,7 +13,7 @@ export interface FetchCandidate {
   readonly directory: Uuid
   /** True if the replica is intact, and is reported as offline only because its disk is slow. */
   readonly isDemoted: boolean
-  readonly log: Pick<PartitionLog, 'state' | 'flushedOffset' | 'endOffset'>
+  readonly log: Pick<PartitionLog, 'state' | 'storedOffset' | 'endOffset'>
   /** The end of the backoff after an error, on the monotonic clock. */
   readonly notBeforeMs: number
 }
@@ -28,7 +28,7 @@ export function mayFetch(candidate: FetchCandidate, nowMs: number): boolean {
   // A new log stays empty until the controller knows that it is incomplete, or a crash would lose that fact.
   if (!isDemoted && !awaitsCatchUp(directory) && !isOnlineDirectory(directory, broker.directories)) return false
   // After a leader change, the last records from the old leader may not be stored yet. The new one must not count them.
-  return log.flushedOffset >= log.endOffset
+  return log.storedOffset >= log.endOffset
 }
 
 /** The state of a partition when a response arrives. */

@@ -39,7 +39,7 @@ test('reports records as stored only after the last one is flushed', async () =>
   await clock.runFor(5)
   role.append(batchAt(5), EPOCH, 0)
   const flushed: number[] = []
-  void role.stored().then(() => flushed.push(log.flushedOffset))
+  void role.stored().then(() => flushed.push(log.storedOffset))
   await clock.runFor(1000)
   expect(flushed).toEqual([6])
 })

@@ -62,7 +62,7 @@ export class FollowerRole {
     if (this.#ended) return ErrorCode.NOT_LEADER_OR_FOLLOWER
     this.#leaderHighWatermark = leaderHighWatermark
     if (records.length > 0) {
-      const { errorCode } = this.#log.append(records, { origin: 'raft', leaderEpoch })
+      const { errorCode } = this.#log.append(records, { origin: 'replication', leaderEpoch })
       if (errorCode !== ErrorCode.NONE) return errorCode
     }
     this.#distrustsLeader = false
@@ -79,7 +79,7 @@ export class FollowerRole {
    */
   stored(): Promise<void> {
     const log = this.#log
-    const isDone = (): boolean => this.#ended || !isServing(log) || log.flushedOffset >= log.endOffset
+    const isDone = (): boolean => this.#ended || !isServing(log) || log.storedOffset >= log.endOffset
     if (isDone()) return Promise.resolve()
     return new Promise((resolve) => {
       const check = (): void => {
@@ -88,7 +88,7 @@ export class FollowerRole {
         this.#flushWaiters.delete(check)
         resolve()
       }
-      const unsubscribe = log.onFlushed(check)
+      const unsubscribe = log.onStored(check)
       this.#flushWaiters.add(check)
     })
   }

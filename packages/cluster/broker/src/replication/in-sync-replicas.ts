@@ -54,12 +54,6 @@ export class InSyncReplicas {
     return this.#proposed
   }
 
-  /** null before the follower's first fetch in this leader epoch. */
-  followerEndOffset(brokerId: number): number | null {
-    const endOffset = this.#followers.get(brokerId)?.endOffset ?? -1
-    return endOffset < 0 ? null : endOffset
-  }
-
   update(registration: PartitionRegistration): void {
     const { leaderEpoch, partitionEpoch } = this.#registration
     this.#registration = registration
@@ -154,7 +148,7 @@ export class InSyncReplicas {
   }
 
   /** The follower has stored everything below this offset. -1 if it has not fetched yet. */
-  endOffsetOf(brokerId: number): number {
+  followerEndOffset(brokerId: number): number {
     return this.#followers.get(brokerId)?.endOffset ?? -1
   }
 

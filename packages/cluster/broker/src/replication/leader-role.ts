@@ -53,7 +53,7 @@ export class LeaderRole {
     this.isr = new InSyncReplicas(options.brokerId, options.rules, registration)
     this.#beginEpoch()
     this.#unsubscribe = [
-      this.#log.onFlushed(() => this.#advance()),
+      this.#log.onStored(() => this.#advance()),
       this.#log.onWritten(() => {
         if (this.#registration.replicas.length > 1) options.written()
       }),
@@ -87,7 +87,7 @@ export class LeaderRole {
   followerFetched(brokerId: number, endOffset: number, brokerEpoch = -1): void {
     const { highWatermark, writtenOffset } = this.#log
     // This may be a delayed request from an old connection. The follower's current session must then correct it.
-    if (endOffset < this.isr.endOffsetOf(brokerId)) this.#options.written()
+    if (endOffset < this.isr.followerEndOffset(brokerId)) this.#options.written()
     this.isr.fetched(brokerId, endOffset, brokerEpoch, writtenOffset)
     // The high watermark of a new leader may be too low. All records that clients have read are below the start of its
     // epoch. So a follower must have all records below that start before it joins the ISR.
@@ -106,7 +106,7 @@ export class LeaderRole {
   isFollowerIdle(brokerId: number, fetchOffset: number): boolean {
     const { highWatermark, writtenOffset } = this.#log
     if (fetchOffset !== writtenOffset || highWatermark !== writtenOffset) return false
-    return this.#registration.isr.includes(brokerId) && this.isr.endOffsetOf(brokerId) === fetchOffset
+    return this.#registration.isr.includes(brokerId) && this.isr.followerEndOffset(brokerId) === fetchOffset
   }
 
   /**
@@ -157,7 +157,7 @@ export class LeaderRole {
     if (!this.#hasEnoughReplicas()) return ErrorCode.NOT_ENOUGH_REPLICAS
     const { leaderEpoch } = this.#registration
     for (let at = 0, size = 0; (size = nextBatch(records, at)) > 0; at += size) setLeaderEpoch(records, at, leaderEpoch)
-    return this.#log.append(records, { origin: 'raft', leaderEpoch })
+    return this.#log.append(records, { origin: 'replication', leaderEpoch })
   }
 
   /** Appends the marker that ends a transaction. Markers come from coordinators, which always use acks=all. */
@@ -173,7 +173,7 @@ export class LeaderRole {
    */
   whenAcknowledged(lastOffset: number, acks: number, done: (errorCode: number) => void): void {
     if (acks !== ACKS_ALL) {
-      this.#wait(this.#awaitingFlush, this.#log.flushedOffset, lastOffset, done)
+      this.#wait(this.#awaitingFlush, this.#log.storedOffset, lastOffset, done)
       return
     }
     this.whenCommitted(lastOffset, (errorCode) => {
@@ -232,7 +232,7 @@ export class LeaderRole {
       this.#options.moved()
       return
     }
-    this.#awaitingFlush.completeTo(log.flushedOffset - 1)
+    this.#awaitingFlush.completeTo(log.storedOffset - 1)
     // A full disk or a truncation removed records that a request waits for.
     if (log.endOffset < this.#awaitedEnd) {
       this.#awaitedEnd = log.endOffset
@@ -240,7 +240,7 @@ export class LeaderRole {
     }
     const before = log.highWatermark
     if (this.#hasEnoughReplicas()) {
-      log.updateHighWatermark(this.isr.highWatermarkCandidate(log.flushedOffset, log.writtenOffset))
+      log.updateHighWatermark(this.isr.highWatermarkCandidate(log.storedOffset, log.writtenOffset))
     }
     this.#awaitingCommit.completeTo(log.highWatermark - 1)
     if (log.highWatermark !== before) this.#options.moved()

@@ -284,7 +284,7 @@ export class Partition {
   /** Retention and disk errors change the log in any role. The listener lasts as long as the log. */
   #reportChangesOf(log: PartitionLog): void {
     let { state, logStartOffset } = log
-    log.onFlushed(() => {
+    log.onStored(() => {
       if (log.state === state && log.logStartOffset === logStartOffset) return
       state = log.state
       logStartOffset = log.logStartOffset

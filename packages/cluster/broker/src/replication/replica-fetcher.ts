@@ -131,7 +131,7 @@ export class ReplicaFetcher {
   /** Starts fetching a partition. Call it again when the partition has a new leader epoch. */
   add(partition: Partition): void {
     this.#followed.get(partition)?.unsubscribe?.()
-    const unsubscribe = partition.log?.onFlushed(() => this.#stalePartitions.add(partition))
+    const unsubscribe = partition.log?.onStored(() => this.#stalePartitions.add(partition))
     this.#followed.set(partition, { partition, unsubscribe, failures: 0, notBeforeMs: 0 })
     this.#stalePartitions.add(partition)
     this.#running ??= this.#run()

@@ -91,7 +91,8 @@ export class ReplicaMetrics {
       for (const id of registration.replicas) {
         if (id === this.#options.brokerId) continue
         // A follower that has not fetched in this epoch lacks at least the records of the epoch.
-        const endOffset = leaderRole.isr.followerEndOffset(id) ?? epochStartOffset
+        const fetchedOffset = leaderRole.isr.followerEndOffset(id)
+        const endOffset = fetchedOffset < 0 ? epochStartOffset : fetchedOffset
         lags.set(id, (lags.get(id) ?? 0) + Math.max(0, highWatermark - endOffset))
       }
     }

@@ -99,7 +99,7 @@ describe('replicas under faults', () => {
       await history.mend()
       await cluster.until('all replicas are in sync', () => cluster.registration(TOPIC).isr.length === 3)
       await cluster.until('all replicas have all records', () => {
-        const ends = IDS.map((id) => cluster.log(id, TOPIC).flushedOffset)
+        const ends = IDS.map((id) => cluster.log(id, TOPIC).storedOffset)
         return (
           new Set(ends).size === 1 && cluster.log(cluster.registration(TOPIC).leader, TOPIC).highWatermark === ends[0]
         )

@@ -29,7 +29,7 @@ describe('replication', () => {
     await cluster.createTopic('orders', [1, 2, 3])
     expect(await cluster.produced(1, 'orders', 'a', { timeoutMs: 5000 })).toBe(0)
     expect(await cluster.produced(1, 'orders', 'b')).toBe(0)
-    for (const id of [2, 3]) expect(cluster.log(id, 'orders').flushedOffset).toBe(2)
+    for (const id of [2, 3]) expect(cluster.log(id, 'orders').storedOffset).toBe(2)
     await expectEqualLogs(cluster, 'orders', [1, 2, 3])
     await cluster.clock.runFor(1000)
     expect([1, 2, 3].map((id) => cluster.log(id, 'orders').highWatermark)).toEqual([2, 2, 2])
@@ -58,9 +58,9 @@ describe('replication', () => {
     await cluster.until('broker 3 has the record', () => cluster.log(3, 'orders').endOffset === 1)
     cluster.kill(1)
     await movedTo(cluster, 'orders', 2)
-    expect([cluster.registration('orders').isr, cluster.log(3, 'orders').flushedOffset]).toEqual([[2, 3], 0])
+    expect([cluster.registration('orders').isr, cluster.log(3, 'orders').storedOffset]).toEqual([[2, 3], 0])
     await cluster.until('the record is committed', () => cluster.log(2, 'orders').highWatermark === 1)
-    expect(cluster.log(3, 'orders').flushedOffset).toBe(1)
+    expect(cluster.log(3, 'orders').storedOffset).toBe(1)
   })
 
   it('a leader that is reassigned away does not tell a waiting producer that the partition is unknown', async () => {

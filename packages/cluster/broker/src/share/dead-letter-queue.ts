@@ -21,9 +21,9 @@ import {
 } from '@ottla/protocol'
 import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 import type { Partition } from '../replication/partition.ts'
-import { type Original, type Originals, readOriginals } from './originals.ts'
 import type { StateBatch } from './share-partition-state.ts'
 import type { ShareSettings } from './share-settings.ts'
+import { readSourceRecords, type SourceRecord, type SourceRecords } from './source-records.ts'
 
 const CREATE_TIMEOUT_MS = 30_000
 const DLQ_ENABLE_CONFIG = 'errors.deadletterqueue.group.enable'
@@ -126,7 +126,9 @@ export class DeadLetterQueue {
     }
     const omissions = new Set<string>()
     for (let offset = first; offset <= last; ) {
-      const originals = copiesDeadLetters ? await readOriginals(source.log!, offset, last, LoopBudget.of(clock)) : null
+      const originals = copiesDeadLetters
+        ? await readSourceRecords(source.log!, offset, last, LoopBudget.of(clock))
+        : null
       for (const end = originals?.end ?? last; offset <= end; offset++) {
         const headers = headersOf(offset)
         const { key, value, omitted } = payloadOf(originals, offset, headers, maxMessageBytes / 2)
@@ -149,11 +151,11 @@ export class DeadLetterQueue {
 
 /** The key and value of a dead letter, or the reason to omit them. `originals` is null if copying is disabled. */
 function payloadOf(
-  originals: Originals | null,
+  originals: SourceRecords | null,
   offset: number,
   headers: readonly RecordHeader[],
   maxBytes: number,
-): Original & { readonly omitted?: string } {
+): SourceRecord & { readonly omitted?: string } {
   const empty = { key: null, value: null }
   if (originals === null) return empty
   const original = originals.records.get(offset)

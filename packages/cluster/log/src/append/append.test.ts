@@ -61,7 +61,7 @@ describe('append', () => {
     expect(log.append(batch(['a', 'b']), CLIENT)).toMatchObject({ errorCode: 0, baseOffset: 0, lastOffset: 1 })
     expect(log.append(batch(['c']), CLIENT)).toMatchObject({ errorCode: 0, baseOffset: 2, lastOffset: 2 })
     expect(log.endOffset).toBe(3)
-    expect(log.flushedOffset).toBe(0)
+    expect(log.storedOffset).toBe(0)
     const result = (await written(log)).read(1, 1000)
     expect(result).not.toBeInstanceOf(Promise)
     expect(await readValues(log)).toEqual(['a', 'b', 'c'])
@@ -427,7 +427,7 @@ describe('batches with their own offsets', () => {
   it('are stored unchanged, also several at once and with gaps, but never below the end of the log', async () => {
     const log = await fresh()
     const two = Buffer.concat([batch(['a', 'b'], { leaderEpoch: 3 }), batch(['c'], { baseOffset: 5, leaderEpoch: 4 })])
-    expect(log.append(two, { origin: 'raft', leaderEpoch: 4 })).toMatchObject({
+    expect(log.append(two, { origin: 'replication', leaderEpoch: 4 })).toMatchObject({
       errorCode: 0,
       baseOffset: 0,
       lastOffset: 5,
@@ -436,9 +436,9 @@ describe('batches with their own offsets', () => {
     expect((await readBatches(log)).map((bytes) => batchBaseOffset(bytes, 0))).toEqual([0, 5])
     expect(log.endOffsetForEpoch(3)).toEqual({ epoch: 3, endOffset: 5 })
     const late = batch(['x'], { baseOffset: 5, leaderEpoch: 4 })
-    expect(log.append(late, { origin: 'raft', leaderEpoch: 4 }).errorCode).toBe(ErrorCode.OFFSET_OUT_OF_RANGE)
+    expect(log.append(late, { origin: 'replication', leaderEpoch: 4 }).errorCode).toBe(ErrorCode.OFFSET_OUT_OF_RANGE)
     const bad = batch(['x'], { baseOffset: 6, leaderEpoch: 4 })
     bad[70]! ^= 1
-    expect(log.append(bad, { origin: 'raft', leaderEpoch: 4 }).errorCode).toBe(ErrorCode.CORRUPT_MESSAGE)
+    expect(log.append(bad, { origin: 'replication', leaderEpoch: 4 }).errorCode).toBe(ErrorCode.CORRUPT_MESSAGE)
   })
 })

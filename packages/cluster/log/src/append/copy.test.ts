@@ -26,7 +26,7 @@ function copy({ leader, follower }: Pair): void {
   const { chunks, errorCode } = leader.read(follower.endOffset, 1_000_000) as ReadResult
   expect(errorCode).toBe(0)
   for (const chunk of chunks) {
-    const result = follower.append(Buffer.from(chunk), { origin: 'raft', leaderEpoch: 0 })
+    const result = follower.append(Buffer.from(chunk), { origin: 'replication', leaderEpoch: 0 })
     expect(result.errorCode).toBe(0)
   }
 }
@@ -36,7 +36,7 @@ describe('a copy of a log', () => {
     const logs = await pair(0)
     const { world, leader, follower } = logs
     const told: number[] = []
-    leader.onWritten(() => told.push(leader.writtenOffset - leader.flushedOffset))
+    leader.onWritten(() => told.push(leader.writtenOffset - leader.storedOffset))
     leader.append(batch(['a', 'b']), CLIENT)
     copy(logs)
     expect([leader.endOffset, leader.writtenOffset, follower.endOffset]).toEqual([2, 0, 0])

@@ -50,7 +50,7 @@ export class LogAppender {
   append(batch: Buffer, options: AppendOptions): AppendResult {
     const log = this.#log
     if (!log.acceptsAppends) return this.#refusedAsUnavailable()
-    if (options.origin === 'raft') return this.#appendAsIs(batch, options)
+    if (options.origin === 'replication') return this.#appendAsIs(batch, options)
     const { config, partitionLabel } = log
     const nowMs = log.world.clock.now()
     const fromClient = options.origin === 'client'

@@ -274,7 +274,7 @@ export class LogWriter implements SegmentWriter {
     const log = this.#log
     const { sealed, nextOffset } = segment
     const isLarge = this.#hasLargeWrite(segment)
-    const before = log.flushedOffset
+    const before = log.storedOffset
     const wrote = segment.size > segment.writtenSize
     if (wrote) await this.#writeDirectly(segment)
     if (isLarge && !sealed && log.durability === 'fsync') {
@@ -282,7 +282,7 @@ export class LogWriter implements SegmentWriter {
       return true
     }
     const flushed = await this.#flushIfDue(segment, nextOffset, sealed)
-    if (log.flushedOffset > before) log.notify()
+    if (log.storedOffset > before) log.notify()
     if (sealed && segment.writtenSize === segment.size) {
       await this.#finishSegment(segment)
       return true

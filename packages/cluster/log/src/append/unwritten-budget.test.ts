@@ -36,6 +36,6 @@ describe('the budget of unwritten bytes', () => {
     await t.clock.runFor(50)
     t.log.append(batch(['a']), CLIENT)
     await t.clock.runFor(100)
-    expect([t.log.dir, t.log.flushedOffset, t.manager.hasBackpressure]).toEqual(['/b/t-0', 1, false])
+    expect([t.log.dir, t.log.storedOffset, t.manager.hasBackpressure]).toEqual(['/b/t-0', 1, false])
   })
 })

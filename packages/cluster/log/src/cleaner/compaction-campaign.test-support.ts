@@ -129,7 +129,7 @@ class Case {
   async #settle(): Promise<void> {
     await this.#clock.drive(this.#log.flush())
     await this.#clock.runFor(20)
-    this.#log.updateHighWatermark(this.#log.flushedOffset)
+    this.#log.updateHighWatermark(this.#log.storedOffset)
     this.#checkpoints = {
       recoveryPoint: this.#log.recoveryPoint,
       highWatermark: this.#log.highWatermark,

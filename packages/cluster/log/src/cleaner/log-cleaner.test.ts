@@ -177,7 +177,7 @@ describe('the log cleaner', () => {
     for (let n = 10; n < 2000; n++) {
       // Half of the keys never come back.
       write(here.world, log, n % 2 === 0 ? `key ${n % 10}` : `key ${n}`, `${n} ${'x'.repeat(100)}`)
-      log.updateHighWatermark(log.flushedOffset)
+      log.updateHighWatermark(log.storedOffset)
       if (n % 10 === 0) await clock.runFor(here.world.random.below(40))
       if (n % 15 === 0) await clock.drive(log.deleteOldSegments())
     }

@@ -53,7 +53,7 @@ async function load(
     const { errorCode } = log.append(batch([VALUE], {}, world.clock.now()), CLIENT)
     await world.clock.runFor(100)
     if (errorCode === 0 && log.state === 'online') taken++
-    log.updateHighWatermark(log.flushedOffset)
+    log.updateHighWatermark(log.storedOffset)
   }
   return taken
 }
@@ -133,7 +133,7 @@ describe('a full disk', () => {
       const first = await create(world, manager)
       world.sim.capacityBytes = 500_000
       await load(world, first, 1000, () => first.state === 'full')
-      const end = first.flushedOffset
+      const end = first.storedOffset
       if (seed % 2 === 0) world.sim.kill()
       else world.sim.powerCut()
       // Use up all free space.

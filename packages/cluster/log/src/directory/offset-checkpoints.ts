@@ -148,7 +148,7 @@ function offsetOf({ log, loaded }: CurrentLog, name: CheckpointName): number | u
   // Keep the old offsets of a damaged log, so that the next startup still notices missing records.
   if (log.state === 'corrupt') return loaded[name]
   if (name === 'recovery-point-offset-checkpoint') return log.recoveryPoint
-  if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.flushedOffset)
+  if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.storedOffset)
   if (name === 'cleaner-offset-checkpoint') return log.cleanedOffset ?? undefined
   if (log.isTiered) return log.logStartOffset
   // Segments before the log start may come back after a power cut, until the directory is flushed.

@@ -105,7 +105,7 @@ describe('log manager', () => {
     log.assignLeaderEpoch(5)
     const copied = batch(['a'])
     setLeaderEpoch(copied, 0, 2)
-    expect(log.append(copied, { origin: 'raft', leaderEpoch: 6 }).errorCode).toBe(ErrorCode.NONE)
+    expect(log.append(copied, { origin: 'replication', leaderEpoch: 6 }).errorCode).toBe(ErrorCode.NONE)
     expect([log.epochForOffset(0), log.latestEpoch]).toEqual([2, 2])
   })
 
@@ -294,7 +294,7 @@ describe('log manager', () => {
     await world.clock.settle()
     expect(failed).toEqual(['/more'])
     expect(on('/more').map((log) => log.state)).toEqual(['failed', 'failed'])
-    expect(on('/logs').map((log) => log.flushedOffset)).toEqual([1, 1])
+    expect(on('/logs').map((log) => log.storedOffset)).toEqual([1, 1])
     await world.clock.drive(manager.create('u', 0, randomUuid(world.random)))
     expect(manager.get('u', 0)!.dir).toBe('/logs/u-0')
     await world.clock.drive(manager.shutdown(1))

@@ -100,7 +100,7 @@ export class ProducerState {
   /** The reason why the batch must not be appended. null if it may be appended. Changes nothing. */
   check(batch: BatchSummary, origin: AppendOrigin, partitionName: string): ProducerRejection | null {
     const producer = this.#producers.get(batch.producerId)
-    if (producer === undefined || origin === 'raft') return null
+    if (producer === undefined || origin === 'replication') return null
     const { producerId, producerEpoch, firstOffset } = batch
     if (producerEpoch < producer.epoch) {
       return {

@@ -163,9 +163,7 @@ export class LogReader {
       if (isHeaderComplete(buffer, at)) {
         if (!isSizePlausible(buffer, at, remainingBytes)) {
           memory.release()
-          throw new DamagedBatchError(
-            `${segment.baseOffset}.log: no complete batch in the ${remainingBytes} bytes at position ${position}`,
-          )
+          throw new DamagedBatchError(`${segment.baseOffset}.log: invalid batch size at position ${position}`)
         }
         const baseOffset = batchBaseOffset(buffer, at)
         try {

@@ -296,9 +296,9 @@ async function work(log: PartitionLog, clock: SimClock, random: SimRandom, writt
     await clock.runFor(random.below(8))
   }
   return {
-    acknowledged: log.flushedOffset,
+    acknowledged: log.storedOffset,
     recoveryPoint: log.recoveryPoint,
-    written: log.flushedOffset,
+    written: log.storedOffset,
     checkpoint,
   }
 }

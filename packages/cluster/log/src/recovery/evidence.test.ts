@@ -158,7 +158,7 @@ it('a restart after a failed flush writes the cached bytes again', async () => {
   scene.sim.faults.add({ operation: 'sync', path: SEGMENT, code: 'EIO' })
   scene.log.append(batch([LARGE]), CLIENT)
   await scene.clock.settle()
-  expect((await scene.restart()).log.flushedOffset).toBe(2)
+  expect((await scene.restart()).log.storedOffset).toBe(2)
   scene.sim.powerCut({ writes: 'none' })
   expect(await readValues((await scene.restart()).log)).toHaveLength(2)
 })

@@ -136,7 +136,7 @@ it('the copy of a compacted log is no damage, also if the topic is not compacted
   const log = manager.get('t', 0)!
   await world.clock.drive(log.truncateFullyAndStartAt(20))
   for (let i = 1; i < 14; i++) {
-    log.append(batch([VALUE], { baseOffset: 20 + 3 * i, leaderEpoch: 0 }), { origin: 'raft', leaderEpoch: 0 })
+    log.append(batch([VALUE], { baseOffset: 20 + 3 * i, leaderEpoch: 0 }), { origin: 'replication', leaderEpoch: 0 })
   }
   await world.clock.settle()
   log.updateHighWatermark(log.endOffset)
@@ -153,7 +153,7 @@ it('a copied batch can follow a gap that the index of an empty segment cannot ho
   await world.clock.drive(log.truncateFullyAndStartAt(20))
   const far = 2 ** 33
   for (const baseOffset of [far, far + 1]) {
-    log.append(batch([VALUE], { baseOffset, leaderEpoch: 0 }), { origin: 'raft', leaderEpoch: 0 })
+    log.append(batch([VALUE], { baseOffset, leaderEpoch: 0 }), { origin: 'replication', leaderEpoch: 0 })
   }
   await world.clock.settle()
   log.updateHighWatermark(log.endOffset)

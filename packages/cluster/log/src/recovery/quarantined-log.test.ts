@@ -9,7 +9,7 @@ async function setUp() {
   const topicId = randomUuid(world.random)
   const log = await openLog(world, { topicId, logStartOffset: 10 })
   for (const baseOffset of [11, 12, 13, 14, 15, 17, 18]) {
-    log.append(batch([`${baseOffset}.`], { baseOffset, leaderEpoch: 0 }), { origin: 'raft', leaderEpoch: 0 })
+    log.append(batch([`${baseOffset}.`], { baseOffset, leaderEpoch: 0 }), { origin: 'replication', leaderEpoch: 0 })
     if (baseOffset === 14 || baseOffset === 17) log.roll()
   }
   await world.clock.drive(log.close())

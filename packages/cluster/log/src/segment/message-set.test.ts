@@ -258,14 +258,15 @@ describe('segments of magic 0 and 1', () => {
       old(2, { magic: 1, baseOffset: 5 }),
     ])
     const follower = await openLog(makeWorld())
-    expect(follower.append(earlier, { origin: 'raft', leaderEpoch: 6 }).errorCode).toBe(0)
+    expect(follower.append(earlier, { origin: 'replication', leaderEpoch: 6 }).errorCode).toBe(0)
     expect(follower.latestEpoch).toBe(5)
-    expect(follower.append(bytes.subarray(earlier.length), { origin: 'raft', leaderEpoch: 6 }).errorCode).toBe(0)
+    expect(follower.append(bytes.subarray(earlier.length), { origin: 'replication', leaderEpoch: 6 }).errorCode).toBe(0)
     expect([follower.endOffset, follower.latestEpoch]).toEqual([7, -1])
     expect(await readValues(follower)).toEqual(VALUES.slice(0, 7))
     expect(Buffer.concat(await readBatches(follower))).toEqual(bytes)
     expect(
-      follower.append(batch(['v7'], { baseOffset: 7, leaderEpoch: 9 }), { origin: 'raft', leaderEpoch: 9 }).errorCode,
+      follower.append(batch(['v7'], { baseOffset: 7, leaderEpoch: 9 }), { origin: 'replication', leaderEpoch: 9 })
+        .errorCode,
     ).toBe(0)
     expect([6, 7].map((offset) => follower.epochForOffset(offset))).toEqual([-1, 9])
   })

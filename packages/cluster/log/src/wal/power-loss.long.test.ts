@@ -66,8 +66,8 @@ class Workload {
     const expected: Expected = { values: [], acknowledged: 0, mayStartAt: 0, deletedBelow: 0 }
     this.#expected[partition] = expected
     const log = await this.#manager.create('t', partition, randomUuid(this.#world.random))
-    log.onFlushed(() => {
-      expected.acknowledged = log.updateHighWatermark(log.flushedOffset)
+    log.onStored(() => {
+      expected.acknowledged = log.updateHighWatermark(log.storedOffset)
     })
   }
 

@@ -72,7 +72,7 @@ describe('group commit', () => {
       const operations = t.recordOperations()
       await t.produce('b')
       expect(operations).toEqual(['write', 'sync'])
-      expect(t.logs.every(({ flushedOffset }) => flushedOffset === 2)).toBe(true)
+      expect(t.logs.every(({ storedOffset }) => storedOffset === 2)).toBe(true)
     })
   }
 
@@ -80,9 +80,9 @@ describe('group commit', () => {
     const t = await setUp(1)
     t.sim.faults.add({ operation: 'sync', path: WAL_FILE, delayMs: 10 })
     await t.produce('a')
-    expect([t.log.writtenOffset, t.log.flushedOffset]).toEqual([1, 0])
+    expect([t.log.writtenOffset, t.log.storedOffset]).toEqual([1, 0])
     await t.clock.runFor(10)
-    expect(t.log.flushedOffset).toBe(1)
+    expect(t.log.storedOffset).toBe(1)
   })
 
   it('writes a large batch only to its segment', async () => {
@@ -114,7 +114,7 @@ describe('group commit', () => {
     const t = await setUp(1, { fileBytes: 1 })
     t.sim.faults.hang(SEGMENT)
     await t.produce('a', 'b', 'c')
-    expect(t.log.flushedOffset).toBe(3)
+    expect(t.log.storedOffset).toBe(3)
   })
 
   it.each(['os', 'interval'] as const)('is not used with durability %s', async (durability) => {
@@ -149,10 +149,10 @@ describe('deferred segment writes', () => {
     const t = await setUp(1, limits)
     const resume = t.sim.faults.hang(SEGMENT)
     await t.produce(...Array.from({ length: 50 }, () => 'a'))
-    expect(t.log.flushedOffset).toBeLessThan(16)
+    expect(t.log.storedOffset).toBeLessThan(16)
     resume()
     await t.clock.runFor(1)
-    expect(t.log.flushedOffset).toBe(50)
+    expect(t.log.storedOffset).toBe(50)
   })
 
   it('free a large WAL file in steps, which a recovery does not mistake for damage', async () => {
@@ -302,7 +302,7 @@ describe('disk errors', () => {
     const t = await setUp(1)
     t.sim.faults.add({ operation: 'write', path: WAL_FILE, code: 'EIO' })
     await t.produce('a')
-    expect([t.manager.dirs[0]!.online, t.log.flushedOffset]).toEqual([false, 0])
+    expect([t.manager.dirs[0]!.online, t.log.storedOffset]).toEqual([false, 0])
   })
 
   it('never replay a commit that did not fit', async () => {
@@ -590,11 +590,11 @@ describe('large batches', () => {
   it('are written during the previous flush, and acknowledged after their own', async () => {
     const t = await withSlowFlushes()
     await t.produce(a, b, c)
-    expect([t.log.writtenOffset, t.log.flushedOffset]).toEqual([4, 1])
+    expect([t.log.writtenOffset, t.log.storedOffset]).toEqual([4, 1])
     await t.clock.runFor(10)
-    expect(t.log.flushedOffset).toBe(2)
+    expect(t.log.storedOffset).toBe(2)
     await t.clock.runFor(10)
-    expect(t.log.flushedOffset).toBe(4)
+    expect(t.log.storedOffset).toBe(4)
   })
 
   it('are still flushed if a later one finds the disk full', async () => {
@@ -603,7 +603,7 @@ describe('large batches', () => {
     t.sim.capacityBytes = t.sim.usedBytes + 1000
     await t.produce(c)
     await t.clock.runFor(100)
-    expect([t.log.state, t.log.endOffset, t.log.flushedOffset]).toEqual(['full', 3, 3])
+    expect([t.log.state, t.log.endOffset, t.log.storedOffset]).toEqual(['full', 3, 3])
   })
 
   it('do not starve a checkpoint', async () => {
@@ -624,6 +624,6 @@ describe('large batches', () => {
     t.sim.faults.add({ operation: 'sync', path: SEGMENT, code: 'ENOSPC' })
     await t.produce(b)
     await t.clock.runFor(5000)
-    expect([t.log.state, t.log.flushedOffset]).toEqual(['failed', 1])
+    expect([t.log.state, t.log.storedOffset]).toEqual(['failed', 1])
   })
 })

@@ -203,7 +203,7 @@ export class MirroredPartition {
   #untruncatedReason(): string | null {
     const { registration, leaderRole } = this.partition
     const untruncated = registration.replicas.filter((id) => {
-      const end = leaderRole?.isr.endOffsetOf(id) ?? -1
+      const end = leaderRole?.isr.followerEndOffset(id) ?? -1
       return id !== this.#world.broker.id && (end < 0 || end > this.log.endOffset)
     })
     return untruncated.length === 0

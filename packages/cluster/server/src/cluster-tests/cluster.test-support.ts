@@ -9,7 +9,7 @@ import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
 import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode } from '../kafka-node.ts'
 import { nodeSecurity } from '../security/node-security.ts'
-import { formatRecords } from '../storage/storage.ts'
+import { createBootstrapRecords } from '../storage/storage.ts'
 
 export const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
 const CONTROLLER_PORT = 9093
@@ -97,7 +97,7 @@ export class SimCluster {
     const logDirs = ['/kafka', path]
     this.properties.set(id, { ...this.properties.get(id), 'log.dirs': logDirs.join() })
     const place = { disk: this.disk(id), logDirs, metadataLogDir: '/kafka', controllerEndpoints: null }
-    const rest = { random: this.#random.fork(path), bootstrapRecords: formatRecords()!, ignoreFormatted: true }
+    const rest = { random: this.#random.fork(path), bootstrapRecords: createBootstrapRecords()!, ignoreFormatted: true }
     await clock.drive(formatStorage({ clock, clusterId, nodeId: id, ...place, ...rest }))
     await clock.drive(this.start(id))
   }
@@ -267,7 +267,7 @@ export class SimCluster {
       ...identity,
       controllerEndpoints: null,
       ...(roles === 'broker' || initialVoters === undefined ? {} : { initialVoters }),
-      bootstrapRecords: formatRecords()!,
+      bootstrapRecords: createBootstrapRecords()!,
     })
     await clock.drive(format)
   }

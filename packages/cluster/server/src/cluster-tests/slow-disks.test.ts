@@ -122,7 +122,7 @@ describe('one slow disk', () => {
     await clock.drive(send(1))
     await clock.drive(producer.send('other', { value: 'after' }))
     const slowLog = cluster.node(victim).broker.replicas.logs.get('orders', 1)!
-    expect(slowLog.flushedOffset).toBeLessThan(slowLog.endOffset)
+    expect(slowLog.storedOffset).toBeLessThan(slowLog.endOffset)
     expect(cluster.isInSync('other')).toBe(true)
   })
 })

@@ -10,7 +10,7 @@ import { nodeSettingsOf } from '../config/settings.ts'
 import type { NodeContext } from '../lifecycle/context.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
-import { formatRecords, hasOtherControllers, type Storage } from '../storage/storage.ts'
+import { createBootstrapRecords, hasOtherControllers, type Storage } from '../storage/storage.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 /** A follower fetches twice a second. A safe shutdown does not count on a voter that lags by more than this. */
@@ -107,7 +107,7 @@ async function loadBootstrapRecords(
   isLogEmpty: boolean,
 ): Promise<MetadataRecord[]> {
   try {
-    return (await readBootstrapRecords(world.disk, config.metadataLogDir)) ?? formatRecords()!
+    return (await readBootstrapRecords(world.disk, config.metadataLogDir)) ?? createBootstrapRecords()!
   } catch (error) {
     if (!(error instanceof DamagedMetadataError)) throw error
     if (isLogEmpty && !hasOtherControllers(config, hostname)) {

@@ -44,7 +44,7 @@ import { remoteStorageOf } from '../config/remote-storage.ts'
 import { listenersWithoutUsers } from '../security/sasl-settings.ts'
 import { type ConfigOverride, protectRecords, topicConfigRecord } from './protect-records.ts'
 import { isTiered } from './remote-storage.ts'
-import { formatRecords, StorageError } from './storage.ts'
+import { createBootstrapRecords, StorageError } from './storage.ts'
 
 /** Offsets and epochs skip ahead by this much, because the newest ones may have left no trace on disk. */
 const SAFETY_MARGIN = 1000
@@ -103,7 +103,9 @@ export async function rebuildMetadata(
   const builder = new ImageBuilder()
   const firstFeature = entries.findIndex(({ type }) => type === 'FeatureLevelRecord')
   if (firstFeature < 0 || entries.slice(0, firstFeature).some(({ type }) => type === 'gap')) {
-    builder.replay((await readBootstrapRecords(disk, config.metadataLogDir).catch(nullIfDamaged)) ?? formatRecords()!)
+    builder.replay(
+      (await readBootstrapRecords(disk, config.metadataLogDir).catch(nullIfDamaged)) ?? createBootstrapRecords()!,
+    )
   }
   builder.replay(entries)
   builder.replay(users)

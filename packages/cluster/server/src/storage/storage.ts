@@ -35,7 +35,7 @@ export function directoriesOf(config: BrokerConfig): string[] {
 /**
  * Returns the first records of a new cluster, or null if the release is unknown. `levels` replaces the default levels.
  */
-export function formatRecords(
+export function createBootstrapRecords(
   release: string = DEFAULT_RELEASE,
   levels: ReadonlyMap<string, number> = new Map(),
 ): MetadataRecord[] | null {
@@ -85,7 +85,7 @@ export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean>
     nodeId: config.nodeId,
     clusterId: clusterId ?? randomUuid(random),
     controllerEndpoints: isKnownBroker || config.quorumVoters.length > 0 ? null : endpoints,
-    bootstrapRecords: formatRecords()!,
+    bootstrapRecords: createBootstrapRecords()!,
   })
   return true
 }

@@ -6,7 +6,7 @@ import { check, type Props } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { ConfigError } from '../errors.ts'
 import { type ConfigErrors, collectConfigErrors } from '../worker/config-errors.ts'
-import { checkSections, sectionsOf } from '../worker/sections.ts'
+import { checkSections, sectionsOf } from '../worker/config-sections.ts'
 import type { Worker } from '../worker/worker.ts'
 
 interface ConfigInfo {

@@ -7,8 +7,8 @@ import type { ConnectRecord } from '../record.ts'
 import { transformations } from '../transforms/index.ts'
 import { type Predicate, predicates } from '../transforms/predicates.ts'
 import type { Transform } from '../transforms/transformation.ts'
+import { parseAliases } from './config-sections.ts'
 import { commonConfig } from './connector-config.ts'
-import { parseAliases } from './sections.ts'
 import { StageError } from './tolerance.ts'
 
 interface Type<T> extends Plugin {

@@ -5,9 +5,9 @@ import { converterOf } from '../converters/types.ts'
 import { ConfigError } from '../errors.ts'
 import { createPredicate, createTransform } from './chain.ts'
 import { inspectConfig } from './check-config.ts'
+import { CONVERTERS, parseAliases, sectionsOf } from './config-sections.ts'
 import { configOf } from './connector-config.ts'
 import type { Plugins } from './plugins.ts'
-import { CONVERTERS, parseAliases, sectionsOf } from './sections.ts'
 import type { WorkerContext } from './task.ts'
 
 /** Error messages by setting name. */

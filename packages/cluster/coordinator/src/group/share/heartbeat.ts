@@ -13,7 +13,7 @@ import {
   type ShareGroupHeartbeatResponse,
   type ShareGroupMemberMetadataValue,
 } from '@ottla/protocol'
-import { isBlank } from '../blank.ts'
+import { isBlank } from '../blank-id.ts'
 import { byTopic, type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
 import { GroupError } from '../group-error.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'

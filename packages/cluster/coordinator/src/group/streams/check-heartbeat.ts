@@ -1,5 +1,5 @@
 import { ErrorCode, type StreamsGroupHeartbeatRequest } from '@ottla/protocol'
-import { isBlank } from '../blank.ts'
+import { isBlank } from '../blank-id.ts'
 import { GroupError } from '../group-error.ts'
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './members.ts'
 

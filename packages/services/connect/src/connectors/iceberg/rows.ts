@@ -32,9 +32,7 @@ export function rowReader(
       if ((value ?? null) === null && !required) return null
       const converted = (value ?? null) === null ? undefined : convert(value, schema)
       if (converted === undefined) {
-        throw new DataError(
-          `${path || 'the value'} (${kindOf(value)}) does not match the type ${expected} in the table`,
-        )
+        throw new DataError(`${path || 'the value'} (${kindOf(value)}) does not match the column type ${expected}`)
       }
       if (typeof converted === 'string' || converted instanceof Uint8Array) size += converted.length
       return converted

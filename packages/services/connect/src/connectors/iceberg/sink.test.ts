@@ -38,7 +38,7 @@ it('finds columns in JSON, adds new ones, and rejects what does not fit', async 
   ])
   expect(lake.rejected).toEqual([
     '2: the record value must be a struct or a map to be written to a table',
-    '3: n (a number) does not match the type long in the table',
+    '3: n (a number) does not match the column type long',
   ])
   const partitions = (await lake.entries()).map(({ data_file }) => data_file['partition'])
   expect(partitions).toEqual([{ at_day: null }, { at_day: 1 }, { at_day: 0 }])

@@ -161,8 +161,8 @@ export class RegistryConverter implements Converter {
       const context = this.#context(topic, subject)
       return Buffer.concat([
         before,
-        await this.#withRegistry((one) =>
-          throttleRules(known, () => one.contracts.write({ known, message, data }, context)),
+        await this.#withRegistry((registry) =>
+          throttleRules(known, () => registry.contracts.write({ known, message, data }, context)),
         ),
       ])
     }

@@ -6,13 +6,13 @@ import { readStoredRecords } from '../fetch/stored-records.ts'
 const MAX_READ_BYTES = 1 << 20
 const DELETED_REASON = 'the record was deleted'
 
-export interface Original {
+export interface SourceRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
 }
 
-export interface Originals {
-  readonly records: ReadonlyMap<number, Original>
+export interface SourceRecords {
+  readonly records: ReadonlyMap<number, SourceRecord>
   /** The last offset that was read. */
   readonly end: number
   /** Why any offset up to `end` is missing from `records`. */
@@ -20,12 +20,12 @@ export interface Originals {
 }
 
 /** Reads the records from `first` to `last`, or as many of them as fit into memory. */
-export async function readOriginals(
+export async function readSourceRecords(
   log: PartitionLog,
   first: number,
   last: number,
   budget: LoopBudget,
-): Promise<Originals> {
+): Promise<SourceRecords> {
   if (first < log.logStartOffset) {
     return { records: new Map(), end: Math.min(last, log.logStartOffset - 1), missingReason: DELETED_REASON }
   }
