@@ -116,8 +116,7 @@ export function banned(files: readonly SourceFile[]): Finding[] {
     const bans = [...everywhere, ...(pure ? inPurePackages : []), ...(isChecked ? inProduction : [])]
     if (name !== null && name !== 'base' && !isTest(file.path)) bans.push(systemTopicLiteral, systemTopicSuffix)
     if (isChecked) bans.push(...owned.filter(({ instead }) => !file.path.startsWith(instead)))
-    const maySend = Object.keys(sendsRequests).some((path) => file.path.startsWith(path))
-    if (name !== null && !isTest(file.path) && !maySend) bans.push(...outboundRequests)
+    if (!maySendRequests(file.path)) bans.push(...outboundRequests)
     for (const ban of bans) {
       for (const match of code.matchAll(ban.pattern)) {
         findings.push({
@@ -129,6 +128,12 @@ export function banned(files: readonly SourceFile[]): Finding[] {
     }
   }
   return findings
+}
+
+function maySendRequests(path: string): boolean {
+  return (
+    packageOf(path) === null || isTest(path) || Object.keys(sendsRequests).some((allowed) => path.startsWith(allowed))
+  )
 }
 
 /** Replaces comments by spaces of the same length. Notes such as TODO are kept, because they are in comments. */

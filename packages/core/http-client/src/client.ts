@@ -100,7 +100,10 @@ export class HttpClient {
     let failure: HttpResponse
     try {
       const response = await this.#open(exchange)
-      if (response.status < 300) return yield* response.chunks
+      if (response.status < 300) {
+        yield* response.chunks
+        return
+      }
       failure = await readResponse(exchange.url.host, response, MAX_RESPONSE_BYTES)
     } catch (error) {
       request.signal?.throwIfAborted()
