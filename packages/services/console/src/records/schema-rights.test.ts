@@ -10,7 +10,9 @@ it('shows and uses a schema only if the user may read schemas', async () => {
     metrics: new MetricRegistry(),
     notReady: () => null,
     // The newest schema of each subject has the id 1.
-    fallback: () => ({ fetch: () => Response.json({ id: 1, schema: '"string"' }) }),
+    fallback: () => ({
+      fetch: () => Response.json({ subject: 'orders-value', version: 1, id: 1, schema: '"string"' }),
+    }),
   })
   onTestFinished(() => registry.close())
   const { url, allowOnly } = await openGuardedConsole(['orders'], `http://127.0.0.1:${registry.address.port}`)

@@ -12,7 +12,9 @@ const ORDER = { type: 'record', name: 'Order', fields: [{ name: 'total', type: '
 async function startRegistry(awake = Promise.resolve()): Promise<string> {
   const server = createServer(({ url }, response) => {
     response.statusCode = url === '/schemas/ids/7' || url === '/subjects/orders-value/versions/latest' ? 200 : 404
-    void awake.then(() => response.end(JSON.stringify({ id: 7, schema: JSON.stringify(ORDER) })))
+    void awake.then(() =>
+      response.end(JSON.stringify({ subject: 'orders-value', version: 1, id: 7, schema: JSON.stringify(ORDER) })),
+    )
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => {
