@@ -31,7 +31,7 @@ it('accepts only sequence 0 after the largest sequence', () => {
 })
 
 it('accepts whatever the leader has replicated', () => {
-  expect(stateAfter(batchAt(0)).check(batchAt(9, { producerEpoch: 4 }), 'raft', 't-0')).toBeNull()
+  expect(stateAfter(batchAt(0)).check(batchAt(9, { producerEpoch: 4 }), 'replication', 't-0')).toBeNull()
 })
 
 it('reports an open transaction only for its own producer and epoch', () => {
