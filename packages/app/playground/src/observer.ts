@@ -61,7 +61,11 @@ export class Observer {
       .toSorted()
       .filter((name) => !name.startsWith('__'))
       .flatMap((name) =>
-        Array.from(image.topics.topic(name)!.partitions, ([index, one]) => ({ ...one, topic: name, index })),
+        Array.from(image.topics.topic(name)!.partitions, ([index, registration]) => ({
+          ...registration,
+          topic: name,
+          index,
+        })),
       )
     const before = this.#partitions
     this.#partitions = new Map(

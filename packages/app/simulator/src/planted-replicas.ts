@@ -125,7 +125,7 @@ export function trustsEmptyReplicas(): () => void {
     ),
   ]
   return () => {
-    for (const one of undo) one()
+    for (const restore of undo) restore()
   }
 }
 

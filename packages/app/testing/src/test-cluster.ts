@@ -84,8 +84,8 @@ export class TestCluster {
   async start(): Promise<void> {
     if (this.brokers.length > 1) await this.#startController()
     const starts = await Promise.allSettled(this.brokers.map(async (broker) => await broker.start()))
-    for (const one of starts) {
-      if (one.status === 'rejected') throw one.reason
+    for (const start of starts) {
+      if (start.status === 'rejected') throw start.reason
     }
   }
 

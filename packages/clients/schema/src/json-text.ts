@@ -42,7 +42,7 @@ export function sortedJson(value: unknown): string {
   spend(SORT_WORK + (typeof value === 'string' ? value.length : 0))
   if (Array.isArray(value)) return `[${value.map(sortedJson).join(',')}]`
   if (!isObject(value)) return JSON.stringify(value)
-  const entries = Object.entries(value).filter(([, one]) => one !== undefined)
+  const entries = Object.entries(value).filter(([, item]) => item !== undefined)
   entries.sort(([a], [b]) => (a < b ? -1 : 1))
-  return `{${entries.map(([key, one]) => `${sortedJson(key)}:${sortedJson(one)}`).join(',')}}`
+  return `{${entries.map(([key, item]) => `${sortedJson(key)}:${sortedJson(item)}`).join(',')}}`
 }

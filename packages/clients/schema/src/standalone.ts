@@ -46,7 +46,7 @@ function bundleReferences(main: JsonDocument, pointer: string): unknown {
       if (key === '$ref' && typeof value === 'string') return referenceTo(value, json, document)
       if (DATA_KEYWORDS.includes(key)) return value
       if (!PROPERTY_MAP_KEYWORDS.includes(key) || !isObject(value)) return copy(value, document)
-      return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, copy(one, document)]))
+      return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, copy(item, document)]))
     }
     return Object.fromEntries(kept.map(([key, value]) => [key, valueOf(key, value)]))
   }

@@ -124,7 +124,7 @@ function membersOf({ keywords, inner }: TypedView, text: (view: View) => string)
   const { properties, required, additionalProperties } = keywords
   const names = Array.isArray(required) ? (required as readonly string[]) : []
   const members = Object.entries(isObject(properties) ? properties : {}).map(
-    ([name, one]) => `${property(name)}${names.includes(name) ? '' : '?'}: ${text(inner(one))}`,
+    ([name, subschema]) => `${property(name)}${names.includes(name) ? '' : '?'}: ${text(inner(subschema))}`,
   )
   const hasOthers = members.length === 0 && additionalProperties !== false
   return hasOthers ? [`[name: string]: ${text(inner(additionalProperties ?? true))}`] : members

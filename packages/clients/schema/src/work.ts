@@ -33,7 +33,7 @@ export function budgetForData(bytes: number): number {
 
 /** Like `list.find`, but charges the search to the budget. */
 export function meteredFind<T>(list: readonly T[], predicate: (item: T) => boolean): T | undefined {
-  const at = list.findIndex(predicate)
-  spend(at < 0 ? list.length : at + 1)
-  return list[at]
+  const index = list.findIndex(predicate)
+  spend(index < 0 ? list.length : index + 1)
+  return list[index]
 }

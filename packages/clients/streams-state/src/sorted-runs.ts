@@ -87,8 +87,8 @@ export class SortedRuns {
    */
   *merged(): Generator<readonly [key: Buffer, value: Buffer], undefined> {
     const heap = new Heap<RunReader>((a, b) => (a.key === b.key ? a.end > b.end : a.key < b.key))
-    for (const [at, end] of this.#runEnds.entries()) {
-      const run = new RunReader(this.#file.fd, this.#runEnds[at - 1] ?? 0, end)
+    for (const [index, end] of this.#runEnds.entries()) {
+      const run = new RunReader(this.#file.fd, this.#runEnds[index - 1] ?? 0, end)
       if (run.next()) heap.push(run)
     }
     let last: string | null = null

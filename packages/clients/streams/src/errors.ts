@@ -66,8 +66,8 @@ export class SchemaNotCachedError extends StreamsError {
 
 /** Returns the first of an error and its causes for which `predicate` is true. */
 export function causeOf(error: unknown, predicate: (cause: Error) => boolean): Error | undefined {
-  for (let one = error, depth = 0; one instanceof Error && depth < 10; one = one.cause, depth++) {
-    if (predicate(one)) return one
+  for (let cause = error, depth = 0; cause instanceof Error && depth < 10; cause = cause.cause, depth++) {
+    if (predicate(cause)) return cause
   }
   return undefined
 }

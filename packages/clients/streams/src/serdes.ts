@@ -146,7 +146,7 @@ export function toBuffer(encoded: Encoded): Buffer {
 export function withTimes(key: Buffer, times: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(key.length + 8 * times.length)
   key.copy(bytes)
-  for (const [at, time] of times.entries()) writeLong(bytes, key.length + 8 * at, time)
+  for (const [index, time] of times.entries()) writeLong(bytes, key.length + 8 * index, time)
   return bytes
 }
 

@@ -110,9 +110,9 @@ function insert<K, V>(node: Node<K, V>, leaf: Leaf<K, V>, shift: number): Node<K
   }
   if ('leaves' in node) {
     if (node.hash !== leaf.hash) return split(node, leaf, shift)
-    const at = node.leaves.findIndex((other) => other.key === leaf.key)
+    const index = node.leaves.findIndex((other) => other.key === leaf.key)
     // Keep colliding keys sorted, so that the order of iteration does not depend on the order of insertion.
-    const leaves = at >= 0 ? node.leaves.with(at, leaf) : [...node.leaves, leaf].sort(byKey)
+    const leaves = index >= 0 ? node.leaves.with(index, leaf) : [...node.leaves, leaf].sort(byKey)
     return { hash: node.hash, leaves }
   }
   if (node.key === leaf.key) return leaf

@@ -78,7 +78,7 @@ export class RunningLink {
   }
 
   close(): void {
-    for (const one of this.#partitions.values()) one.order = 'paused'
+    for (const mirrored of this.#partitions.values()) mirrored.order = 'paused'
     this.#partitions.clear()
     this.#fetchers.close()
     this.#reporting.close()
@@ -100,17 +100,17 @@ export class RunningLink {
         const partition = replicas.get(topic!.id, index)
         // The partition may be ahead of the image. Then an earlier leader may have reported a stop already.
         if (leader !== id || partition?.log == null || partition.leaderEpoch !== leaderEpoch) continue
-        let one = this.#partitions.get(partition)
-        if (one?.leaderEpoch !== leaderEpoch) {
+        let mirrored = this.#partitions.get(partition)
+        if (mirrored?.leaderEpoch !== leaderEpoch) {
           reported ??= this.#status.reports.ofPartitions(this.#link.id)
-          const previousReport = one?.report() ?? reported.get(reportedName(topic!.id, index))
-          one = new MirroredPartition(this.#world, partition, topicState, order, previousReport)
+          const previousReport = mirrored?.report() ?? reported.get(reportedName(topic!.id, index))
+          mirrored = new MirroredPartition(this.#world, partition, topicState, order, previousReport)
         }
-        next.set(partition, Object.assign(one, { topicState, order }))
+        next.set(partition, Object.assign(mirrored, { topicState, order }))
       }
     }
-    for (const [partition, one] of this.#partitions) {
-      if (next.get(partition) !== one) one.order = 'paused'
+    for (const [partition, mirrored] of this.#partitions) {
+      if (next.get(partition) !== mirrored) mirrored.order = 'paused'
     }
     this.#partitions = next
     return total
@@ -128,7 +128,7 @@ export class RunningLink {
   async #report(): Promise<number> {
     const { broker, logger } = this.#world
     this.#updateSwitchRecords()
-    for (const one of this.#partitions.values()) one.advance()
+    for (const mirrored of this.#partitions.values()) mirrored.advance()
     const partitions = this.reports()
     const summary = partitions
       .map(({ topicId, partition, leaderEpoch, state }) => `${topicId}${partition}/${leaderEpoch}${state}`)
@@ -152,7 +152,9 @@ export class RunningLink {
   /** Topics become writable one by one. Their last reports must not be overwritten by those of the others. */
   #withStopped(partitions: readonly PartitionReport[]): PartitionReport[] {
     if (this.#link.order === 'stopping') {
-      for (const one of partitions) this.#finalReports.set(reportedName(one.topicId, one.partition), one)
+      for (const mirrored of partitions) {
+        this.#finalReports.set(reportedName(mirrored.topicId, mirrored.partition), mirrored)
+      }
       return [...this.#finalReports.values()]
     }
     return [...partitions]

@@ -25,7 +25,7 @@ function sizeOfHeaders(headers: DecodedRecord['headers']): number {
   for (const name in headers) {
     const value = headers[name] ?? null
     const values = value === null || Buffer.isBuffer(value) ? [value] : value
-    for (const one of values) size += RECORD_OVERHEAD_BYTES + name.length + (one?.length ?? 0)
+    for (const headerValue of values) size += RECORD_OVERHEAD_BYTES + name.length + (headerValue?.length ?? 0)
   }
   if (size > LARGE_HEADERS_BYTES) largeHeaderSizes.set(headers, size)
   return size

@@ -197,7 +197,8 @@ function recordOf(json: string): ConsumerRecord {
     shown === null ? null : typeof shown === 'string' ? Buffer.from(shown) : Buffer.from(shown.base64, 'base64')
   const { key, value, headers, ...location } = JSON.parse(json) as Rendered
   const all = Object.entries(headers).map(
-    ([name, one]) => [name, Array.isArray(one) ? one.map(bytesOf) : bytesOf(one)] as const,
+    ([name, headerValue]) =>
+      [name, Array.isArray(headerValue) ? headerValue.map(bytesOf) : bytesOf(headerValue)] as const,
   )
   return { ...location, key: bytesOf(key), value: bytesOf(value), headers: Object.fromEntries(all) }
 }

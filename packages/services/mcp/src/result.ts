@@ -25,7 +25,7 @@ function truncate(value: unknown, items: number, chars: number): unknown {
   }
   if (typeof value !== 'object' || value === null) return value
   if (!Array.isArray(value)) {
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, truncate(one, items, chars)]))
+    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, truncate(item, items, chars)]))
   }
   const kept = value.slice(0, items).map((item) => truncate(item, items, chars))
   return value.length <= items ? kept : [...kept, `… (${value.length - items} more entries)`]

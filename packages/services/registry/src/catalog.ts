@@ -190,8 +190,8 @@ export function normalizeRules(value: unknown, depth = 0): unknown {
   if (typeof value !== 'object' || value === null) return value === false ? null : value
   if (depth > MAX_RULE_DEPTH) return value
   const entries = Object.entries(value)
-    .map(([name, one]) => [name, normalizeRules(one, depth + 1)] as const)
-    .filter(([, one]) => one !== null && one !== undefined)
+    .map(([name, item]) => [name, normalizeRules(item, depth + 1)] as const)
+    .filter(([, item]) => item !== null && item !== undefined)
   return entries.length === 0 ? null : entries.sort(([a], [b]) => (a < b ? -1 : 1))
 }
 

@@ -70,10 +70,10 @@ const PRESENT = Buffer.from([1])
 
 function addMetadata({ tags = {}, properties = {}, sensitive = [] }: Metadata, add: (value: unknown) => void): void {
   for (const [key, values] of sorted(tags)) {
-    for (const one of [key, ...[...values].sort()]) add(one)
+    for (const text of [key, ...[...values].sort()]) add(text)
   }
   for (const pair of sorted(properties)) pair.forEach(add)
-  for (const one of [...sensitive].sort()) add(one)
+  for (const text of [...sensitive].sort()) add(text)
 }
 
 function addRule(rule: Rule, add: (value: unknown) => void): void {

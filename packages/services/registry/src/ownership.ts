@@ -84,9 +84,11 @@ export class Ownership {
 
   #hasContract(content: Content, subject: string): boolean {
     const reachable = new Set([{ ...content, subject }])
-    for (const one of reachable) {
-      if (declaresContract(one)) return true
-      for (const reference of one.references) reachable.add(this.#catalog.schemas.target(reference, one.subject))
+    for (const version of reachable) {
+      if (declaresContract(version)) return true
+      for (const reference of version.references) {
+        reachable.add(this.#catalog.schemas.target(reference, version.subject))
+      }
     }
     return false
   }
@@ -160,7 +162,7 @@ const APPENDABLE = new Set(['messageType', 'nestedType', 'enumType', 'oneofDecl'
 function withoutNewFields(next: unknown, previous: unknown, key = ''): unknown {
   if (isObject(next) && isObject(previous)) {
     return Object.fromEntries(
-      Object.entries(next).map(([name, one]) => [name, withoutNewFields(one, previous[name], name)]),
+      Object.entries(next).map(([name, item]) => [name, withoutNewFields(item, previous[name], name)]),
     )
   }
   if (!Array.isArray(next) || !Array.isArray(previous)) return next
@@ -182,7 +184,7 @@ function withoutNewProperties(next: unknown, previous: unknown): unknown {
   // Declaring a property would exempt it from the tags of `additionalProperties`.
   if (!isObject(next['properties']) || !isObject(existing) || isObject(additionalProperties)) return next
   const kept = Object.entries(next['properties'])
-    .filter(([name, one]) => Object.hasOwn(existing, name) || IDENTIFIER.test(JSON.stringify(one)))
-    .map(([name, one]) => [name, withoutNewProperties(one, existing[name])] as const)
+    .filter(([name, item]) => Object.hasOwn(existing, name) || IDENTIFIER.test(JSON.stringify(item)))
+    .map(([name, item]) => [name, withoutNewProperties(item, existing[name])] as const)
   return { ...next, properties: Object.fromEntries(kept) }
 }

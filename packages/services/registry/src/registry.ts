@@ -155,7 +155,7 @@ export class Registry {
       const all = this.catalog.versions(subject, { deleted: true })
       const live = all.filter(({ deleted }) => !deleted)
       if (all.length === 0) throw noSubject(subject)
-      for (const one of isPermanent ? all : live) this.#checkUnreferenced(one, isPermanent)
+      for (const version of isPermanent ? all : live) this.#checkUnreferenced(version, isPermanent)
       if (isPermanent) {
         if (live.length > 0) {
           throw new RegistryError(40405, `Subject '${subject}' was not deleted first before being permanently deleted`)

@@ -95,8 +95,8 @@ export class RuleState {
 
   #softDelete(subject: string, last: number): void {
     const versions = this.subjects.get(subject)
-    for (const [number, one] of versions ?? []) {
-      if (number <= last && !one.deleted) versions!.set(number, { ...one, deleted: true })
+    for (const [number, version] of versions ?? []) {
+      if (number <= last && !version.deleted) versions!.set(number, { ...version, deleted: true })
     }
     const lost = this.#required.get(subject)?.lost
     for (const number of lost ?? []) {

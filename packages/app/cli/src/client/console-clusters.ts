@@ -122,9 +122,9 @@ function validateMultiClusterOptions(names: readonly string[], { X, config }: Cl
       '-X and --config work with one cluster only. Give each cluster its properties with `ottla profile create`',
     )
   }
-  for (const [at, name] of names.entries()) {
+  for (const [index, name] of names.entries()) {
     if (!isClusterName(name)) throw usageError(`invalid cluster name "${name}". Use letters, digits, _, - and .`)
-    if (names.indexOf(name) < at) throw usageError(`duplicate cluster name ${name}`)
+    if (names.indexOf(name) < index) throw usageError(`duplicate cluster name ${name}`)
   }
 }
 

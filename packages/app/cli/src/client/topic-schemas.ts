@@ -236,11 +236,11 @@ async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord |
     // `describe` fails fast for a missing topic, whereas `list` would wait for its creation.
     await topics.describe(topic, call)
     const [starts, ends] = await Promise.all([offsets.list(topic, 'start', call), offsets.list(topic, 'end', call)])
-    const at = ends.findIndex(({ offset }, index) => offset > starts[index]!.offset)
-    if (at === -1) return null
-    const { partition, offset: to } = ends[at]!
+    const position = ends.findIndex(({ offset }, index) => offset > starts[index]!.offset)
+    if (position === -1) return null
+    const { partition, offset: to } = ends[position]!
     // The last offsets may be transaction markers or tombstones.
-    const range = { topic, partition, from: Math.max(starts[at]!.offset, to - 5), to }
+    const range = { topic, partition, from: Math.max(starts[position]!.offset, to - 5), to }
     const keep = async (records: readonly ConsumerRecord[]): Promise<null> => {
       const last = records.findLast(({ value }) => value !== null)
       if (last !== undefined) found = last

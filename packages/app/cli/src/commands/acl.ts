@@ -62,7 +62,7 @@ Examples:
       const requested = aclsOf(operations, options)
       checkHost(options.host!)
       const added = await withKafka(options, async (kafka) => await kafka.admin().acls.create(requested))
-      for (const one of added) print(`added: ${formatAcl(one)}\n`)
+      for (const acl of added) print(`added: ${formatAcl(acl)}\n`)
     })
   withAclOptions(command.command('delete').description('deletes ACLs'))
     .option(...YES_IS_ACCEPTED)
@@ -70,10 +70,10 @@ Examples:
     .action(async (operations: string[], options: AclOptions) => {
       const aclsToDelete = aclsOf(operations, options)
       await withKafka(options, async (kafka) => {
-        for (const one of aclsToDelete) {
-          const deleted = await kafka.admin().acls.delete(one)
-          if (deleted.length === 0) throw new CliError(`ACL "${formatAcl(one)}" does not exist.`, { exitCode: 3 })
-          print(`deleted: ${formatAcl(one)}\n`)
+        for (const acl of aclsToDelete) {
+          const deleted = await kafka.admin().acls.delete(acl)
+          if (deleted.length === 0) throw new CliError(`ACL "${formatAcl(acl)}" does not exist.`, { exitCode: 3 })
+          print(`deleted: ${formatAcl(acl)}\n`)
         }
       })
     })

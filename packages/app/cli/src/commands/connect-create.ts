@@ -112,7 +112,7 @@ async function createFromAddress(address: string, settings: Settings, options: C
   for (const plan of plans) print(describePlan(plan))
   const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
   for (const { name, config } of plans) await putConnectorConfig(name, config, options)
-  for (const [at, { name }] of plans.entries()) await waitUntilRunning(name, before[at]!.find(hasFailed), options)
+  for (const [index, { name }] of plans.entries()) await waitUntilRunning(name, before[index]!.find(hasFailed), options)
   print(helpAsTyped(nextSteps(plans, options)))
 }
 

@@ -157,11 +157,11 @@ async function runEach(
   options: SqlOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  for (const [at, statement] of statements.entries()) {
+  for (const [index, statement] of statements.entries()) {
     if (signal.aborted) break
     const outcome = await session.execute(statement, { exit: options.exit === true }).catch((error: unknown) => {
       throw error instanceof SqlError && statements.length > 1
-        ? new SqlError(`statement ${at + 1}: ${error.message}`)
+        ? new SqlError(`statement ${index + 1}: ${error.message}`)
         : error
     })
     if (!signal.aborted) await print(statement, outcome, options, signal)

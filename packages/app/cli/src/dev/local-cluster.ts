@@ -138,14 +138,14 @@ async function findFreePorts(first: number, count: number, otherCommand: string)
   )
   const listeners = await Promise.allSettled(candidates.map(async (address) => await network.listen(address, () => {})))
   const ports: number[] = []
-  for (const [at, result] of listeners.entries()) {
+  for (const [index, result] of listeners.entries()) {
     if (result.status === 'fulfilled') {
       ports.push(result.value.address.port)
       await result.value.close()
     } else if (!(result.reason instanceof NetworkError)) {
       throw result.reason
-    } else if (ports.length === at) {
-      const { port } = candidates[at]!
+    } else if (ports.length === index) {
+      const { port } = candidates[index]!
       throw new CliError(
         `port ${port} on ${HOST} is in use by another process. Stop that process, or use: ${otherCommand}`,
       )

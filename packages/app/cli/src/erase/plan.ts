@@ -130,8 +130,8 @@ async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<St
   const readable = chosen.filter((_, index) => rights[index]!.mayRead)
   const found = await search(kafka, readable, id)
   const steps: Step[] = []
-  for (const [at, place] of chosen.entries()) {
-    if (!rights[at]!.mayRead) {
+  for (const [index, place] of chosen.entries()) {
+    if (!rights[index]!.mayRead) {
       steps.push({ kind: 'topic', place, remains: 'unknown, because you may not read it' })
     } else if (found.has(place)) {
       steps.push(...stepsOfTopic(cluster, place, await configsOf(kafka, 'topic', place), found.get(place)!, id))

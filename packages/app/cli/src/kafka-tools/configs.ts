@@ -162,13 +162,13 @@ async function describe(kafka: Kafka, type: Resources, name: string | null, all:
     printLine(`The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.`)
     return
   }
-  for (const one of name === null ? names : [name]) {
+  for (const entityName of name === null ? names : [name]) {
     const title =
-      one === ''
+      entityName === ''
         ? `Default configs for ${type} in the cluster`
-        : `${all ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${one}`
+        : `${all ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${entityName}`
     printLine(`${title} are:`)
-    for (const line of await entryLines(kafka, type, one, all)) printLine(line)
+    for (const line of await entryLines(kafka, type, entityName, all)) printLine(line)
   }
 }
 

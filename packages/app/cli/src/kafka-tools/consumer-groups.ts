@@ -119,7 +119,9 @@ function printMembers({ groupId, members }: GroupDescription): void {
   const widths = titles.map((title, index) =>
     Math.max(title === 'GROUP-INSTANCE-ID' ? 17 : 15, ...rows.map((row) => row[index]!.length)),
   )
-  for (const [at, row] of [titles, ...rows].entries()) printLine(`${at === 0 ? '\n' : ''}${alignColumns(row, widths)} `)
+  for (const [index, row] of [titles, ...rows].entries()) {
+    printLine(`${index === 0 ? '\n' : ''}${alignColumns(row, widths)} `)
+  }
 }
 
 async function printOffsets(kafka: Kafka, { groupId, members }: GroupDescription): Promise<void> {

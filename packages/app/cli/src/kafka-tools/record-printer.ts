@@ -42,8 +42,10 @@ export async function recordPrinter(
   const [key, value, header] = ['key', 'value', 'headers'].map(decoder)
   const types = isOn('timestamp') ? await timestampTypes(kafka, topics) : new Map<string, string>()
   const headers = (record: ConsumerRecord): (Buffer | string)[] => {
-    const pairs = Object.entries(record.headers).flatMap(([name, one]) =>
-      (Array.isArray(one) ? (one as (Buffer | null)[]) : [one as Buffer | null]).map((bytes) => [name, bytes] as const),
+    const pairs = Object.entries(record.headers).flatMap(([name, headerValue]) =>
+      (Array.isArray(headerValue) ? (headerValue as (Buffer | null)[]) : [headerValue as Buffer | null]).map(
+        (bytes) => [name, bytes] as const,
+      ),
     )
     if (pairs.length === 0) return ['NO_HEADERS']
     const headerSeparator = properties.get('headers.separator') ?? ','

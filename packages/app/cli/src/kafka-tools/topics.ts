@@ -192,8 +192,11 @@ async function eligibleLeaders(
       )
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, eligibleLeaderReplicas, lastKnownElr } of partitions) {
-          const one = { eligible: (eligibleLeaderReplicas ?? []).join(','), lastKnown: (lastKnownElr ?? []).join(',') }
-          found.set(`${name}/${partitionIndex}`, one)
+          const details = {
+            eligible: (eligibleLeaderReplicas ?? []).join(','),
+            lastKnown: (lastKnownElr ?? []).join(','),
+          }
+          found.set(`${name}/${partitionIndex}`, details)
         }
       }
       cursor = response.nextCursor

@@ -46,7 +46,7 @@ export function addStatus(command: Command): void {
         })
       }
       if (output === 'table') {
-        for (const one of all) noteProblems(one)
+        for (const mirror of all) noteProblems(mirror)
       }
       if (output === 'table' && name !== undefined) printList('A switch would leave behind', all[0]!.leftBehind)
     })
@@ -76,12 +76,12 @@ function stateOf({ state, partitions }: MirrorStatus): string {
 /** Prints each reason once, with its first partition. */
 export function noteProblems({ name, problems, warnings, waitingFor, partitions }: MirrorStatus): void {
   const reasons = partitions.flatMap((partition) =>
-    [partition.reason, partition.gap].flatMap((text) => (text === null ? [] : { one: partition, text })),
+    [partition.reason, partition.gap].flatMap((text) => (text === null ? [] : { partition, text })),
   )
   const ofPartitions = Array.from(
     Map.groupBy(reasons, ({ text }) => text),
     ([text, [first, ...more]]) =>
-      `${first!.one.topic}-${first!.one.partition}${more.length === 0 ? '' : ` and ${more.length} more`}: ${text}`,
+      `${first!.partition.topic}-${first!.partition.partition}${more.length === 0 ? '' : ` and ${more.length} more`}: ${text}`,
   )
   const waits = waitingFor === null ? [] : [`waiting for ${waitingFor}`]
   const lines = [...problems, ...ofPartitions.slice(0, MAX_REASONS), ...warnings, ...waits]

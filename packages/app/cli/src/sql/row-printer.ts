@@ -31,7 +31,7 @@ export class RowPrinter {
     }
     const cells = rows.map((row) => this.#columnNames.map((name) => cellOf(row[name], this.#maxCellWidth)))
     for (const line of cells) {
-      for (const [at, { text }] of line.entries()) this.#widths[at] = Math.max(this.#widths[at]!, text.length)
+      for (const [index, { text }] of line.entries()) this.#widths[index] = Math.max(this.#widths[index]!, text.length)
     }
     const isRightAligned = this.#columnNames.map((_, index) => cells.every((line) => line[index]!.isNumber))
     const header = this.#formatLine(this.#columnNames, isRightAligned)

@@ -25,7 +25,8 @@ export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches
       `${groupId} ${epoch} ${targetEpoch ?? 0} ${sorted(members.keys())}`,
       ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
       ...[...assignments].map(
-        ([memberId, one]) => `member ${memberId} ${one.memberEpoch} ${sorted(partitionsOf(one.assignedPartitions))}`,
+        ([memberId, member]) =>
+          `member ${memberId} ${member.memberEpoch} ${sorted(partitionsOf(member.assignedPartitions))}`,
       ),
     ]),
   ]
@@ -38,7 +39,9 @@ export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches
     ...[...state.consumer].flatMap(([groupId, { epoch, assignmentEpoch, members, targets, assignments }]) => [
       `${groupId} ${epoch} ${assignmentEpoch} ${sorted(members.keys())}`,
       ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
-      ...[...assignments].map(([memberId, one]) => `member ${memberId} ${one.epoch} ${sorted(one.assigned.keys())}`),
+      ...[...assignments].map(
+        ([memberId, assignment]) => `member ${memberId} ${assignment.epoch} ${sorted(assignment.assigned.keys())}`,
+      ),
     ]),
   ]
   return differenceOf(loaded, inLog)

@@ -26,10 +26,10 @@ export function namesTopic(value: unknown, name: string, id: string | undefined)
   if (typeof value !== 'object' || value === null) return false
   if (Array.isArray(value)) return value.some((item) => namesTopic(item, name, id))
   return Object.entries(value).some(
-    ([key, one]) =>
+    ([key, item]) =>
       /topic|^(name|groups|resources|resourceName)$/i.test(key) &&
       !key.startsWith('forgotten') &&
-      namesTopic(one, name, id),
+      namesTopic(item, name, id),
   )
 }
 

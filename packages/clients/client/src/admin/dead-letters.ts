@@ -99,10 +99,10 @@ export class DeadLetters {
       let kind = { group: letter.group, origin: letter.origin, reason: kindOf(letter) }
       if (all.size >= MAX_SUMMARIES && !all.has(JSON.stringify(kind))) kind = OVERFLOW_SUMMARY
       const name = JSON.stringify(kind)
-      const one = all.get(name) ?? { ...kind, waiting: 0, redriven: 0, newest: 0 }
-      all.set(name, one)
-      one[letter.isRedriven ? 'redriven' : 'waiting']++
-      one.newest = Math.max(one.newest, letter.timestamp)
+      const summary = all.get(name) ?? { ...kind, waiting: 0, redriven: 0, newest: 0 }
+      all.set(name, summary)
+      summary[letter.isRedriven ? 'redriven' : 'waiting']++
+      summary.newest = Math.max(summary.newest, letter.timestamp)
     }
     return [...all.values()].sort((a, b) => b.waiting - a.waiting)
   }

@@ -172,9 +172,9 @@ export class Topics {
       { ...options, errorOf: (found) => notController(found.responses) },
     )
     const outcomes = new Outcomes<string>()
-    for (const one of response.responses) {
-      const name = one.name ?? ''
-      outcomes.take(name, one, { request: 'DeleteTopics', topic: name }, () => name)
+    for (const result of response.responses) {
+      const name = result.name ?? ''
+      outcomes.take(name, result, { request: 'DeleteTopics', topic: name }, () => name)
     }
     return outcomes.settle()
   }
@@ -196,8 +196,8 @@ export class Topics {
       errorOf: (found) => notController(found.results),
     })
     const outcomes = new Outcomes<string>()
-    for (const one of response.results) {
-      outcomes.take(one.name, one, { request: 'CreatePartitions', topic: one.name }, () => one.name)
+    for (const result of response.results) {
+      outcomes.take(result.name, result, { request: 'CreatePartitions', topic: result.name }, () => result.name)
     }
     outcomes.settle()
   }

@@ -100,7 +100,9 @@ export class Users {
         response.results.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER) ? ErrorCode.NOT_CONTROLLER : 0,
     })
     const outcomes = new Outcomes<string>()
-    for (const one of results) outcomes.take(one.user, one, { request: 'AlterUserScramCredentials' }, () => one.user)
+    for (const result of results) {
+      outcomes.take(result.user, result, { request: 'AlterUserScramCredentials' }, () => result.user)
+    }
     outcomes.settle()
   }
 }

@@ -188,9 +188,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     this.#hasManualAssignment = true
     const requested = new Map<string, Assignment>()
     const resumed: TopicPartition[] = []
-    for (const one of partitions) {
-      this.#registerTypedTopic(one.topic)
-      requested.set(keyOf(nameOf(one.topic), one.partition), one)
+    for (const entry of partitions) {
+      this.#registerTypedTopic(entry.topic)
+      requested.set(keyOf(nameOf(entry.topic), entry.partition), entry)
     }
     for (const [key, partition] of this.#fetcher.partitions) {
       if (!requested.has(key)) this.#fetcher.remove(partition)

@@ -78,13 +78,13 @@ export class KeyedRun<R extends AnyRecord> {
 
   async #process(key: string): Promise<void> {
     const queue = this.#keyQueues.get(key)!
-    for (let one = queue.shift(); one !== undefined; one = queue.shift()) {
-      const { batch } = one
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+      const { batch } = next
       try {
         if (!this.#hasFailed() && !batch.isInvalidated) {
-          await this.#feed.process(batch, one.raw, one.record, this.#eachRecord)
-          one.done = true
-          resolveProcessedPrefix(one.partitionQueue)
+          await this.#feed.process(batch, next.raw, next.record, this.#eachRecord)
+          next.done = true
+          resolveProcessedPrefix(next.partitionQueue)
         }
       } catch (error) {
         this.#fail(error)

@@ -31,11 +31,11 @@ export async function resolveOffsets(
   )
   const endOf = new Map(atEnd.map((partition, i) => [partition, ends[i]!]))
   const failed: AssignedPartition[] = []
-  for (const [i, one] of requested.entries()) {
-    const result = endOf.get(one) ?? found[i]!
-    if (one.assigned.version !== one.version) continue
-    if (isFound(result)) seekToResolved(engine, one.assigned, result.offset)
-    else if (result.retriable) failed.push(one.assigned)
+  for (const [i, entry] of requested.entries()) {
+    const result = endOf.get(entry) ?? found[i]!
+    if (entry.assigned.version !== entry.version) continue
+    if (isFound(result)) seekToResolved(engine, entry.assigned, result.offset)
+    else if (result.retriable) failed.push(entry.assigned)
     else throw result
   }
   return failed
@@ -75,7 +75,7 @@ export function listOffsets(
       }),
     *partitionResponses(response) {
       for (const { name, partitions } of response.topics) {
-        for (const one of partitions) yield { topic: name, partition: one.partitionIndex, partitionResponse: one }
+        for (const entry of partitions) yield { topic: name, partition: entry.partitionIndex, partitionResponse: entry }
       }
     },
   })

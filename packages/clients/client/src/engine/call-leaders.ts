@@ -110,15 +110,18 @@ async function callLeader<Q, R, P extends TopicPartition, A extends { readonly e
     const earlier = results.get(partitions[0]!)
     const response = await deadline.within(attempt, () => (earlier instanceof KafkaError ? earlier : null))
     const responses = new Map<string, A>()
-    for (const { topic, partition, partitionResponse: one } of request.partitionResponses(response)) {
-      responses.set(`${topic}/${partition}`, one)
+    for (const { topic, partition, partitionResponse } of request.partitionResponses(response)) {
+      responses.set(`${topic}/${partition}`, partitionResponse)
     }
     for (const requested of partitions) {
       const { topic, partition } = requested
-      const one = responses.get(`${topic}/${partition}`)
-      const errorCode = one?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
-      const failed = one === undefined || errorCode !== ErrorCode.NONE
-      results.set(requested, failed ? brokerError(errorCode, null, { ...details, topic, partition }) : one)
+      const partitionResponse = responses.get(`${topic}/${partition}`)
+      const errorCode = partitionResponse?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
+      const failed = partitionResponse === undefined || errorCode !== ErrorCode.NONE
+      results.set(
+        requested,
+        failed ? brokerError(errorCode, null, { ...details, topic, partition }) : partitionResponse,
+      )
     }
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code === 'ABORTED') throw error

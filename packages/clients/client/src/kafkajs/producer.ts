@@ -209,8 +209,10 @@ class ProducerPool {
       // If another producer has taken over a transaction, it cannot be aborted here. That is no error for the
       // application.
       const closed = await Promise.allSettled(producers.map((producer) => producer.close()))
-      for (const one of closed) {
-        if (one.status === 'rejected') this.#client.logger.warn(`Error while disconnecting: ${String(one.reason)}`)
+      for (const result of closed) {
+        if (result.status === 'rejected') {
+          this.#client.logger.warn(`Error while disconnecting: ${String(result.reason)}`)
+        }
       }
     } finally {
       this.#closing = false

@@ -263,8 +263,8 @@ function pathTo(
 
 function closest<T>(all: readonly T[], valueOf: (item: T) => number, ideal: number): T | null {
   let best: T | null = null
-  for (const one of all) {
-    if (best === null || Math.abs(valueOf(one) - ideal) < Math.abs(valueOf(best) - ideal)) best = one
+  for (const partition of all) {
+    if (best === null || Math.abs(valueOf(partition) - ideal) < Math.abs(valueOf(best) - ideal)) best = partition
   }
   return best
 }

@@ -319,10 +319,12 @@ export class Producer {
       const headers = record.headers === undefined || record.headers === NO_HEADERS ? [] : headersOf(record.headers)
       const key = encode(topic, 'key', record.key ?? null, headers, context)
       const value = encode(topic, 'value', record.value, headers, context)
-      const one = { key, value, headers, partition, timestamp }
-      encodedRecords.push(one as QueuedRecord)
-      if (key instanceof Promise) pendingSerializations.push(async () => Object.assign(one, { key: await key }))
-      if (value instanceof Promise) pendingSerializations.push(async () => Object.assign(one, { value: await value }))
+      const encoded = { key, value, headers, partition, timestamp }
+      encodedRecords.push(encoded as QueuedRecord)
+      if (key instanceof Promise) pendingSerializations.push(async () => Object.assign(encoded, { key: await key }))
+      if (value instanceof Promise) {
+        pendingSerializations.push(async () => Object.assign(encoded, { value: await value }))
+      }
     }
     return pendingSerializations.length === 0
       ? encodedRecords

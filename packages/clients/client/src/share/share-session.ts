@@ -305,13 +305,13 @@ function topicsOf(
   const topics = new Map<Uuid, ReturnType<typeof topicsOf>[number]>()
   // A partition that was revoked and assigned again has several objects, but may appear only once in a request.
   for (const aliases of groupBy([...new Set(partitions)], keyOf).values()) {
-    const one = aliases[0]!
-    let topic = topics.get(one.topicId)
+    const first = aliases[0]!
+    let topic = topics.get(first.topicId)
     if (topic === undefined) {
-      topics.set(one.topicId, (topic = { topicId: one.topicId, partitions: [], unknownTags: null }))
+      topics.set(first.topicId, (topic = { topicId: first.topicId, partitions: [], unknownTags: null }))
     }
     topic.partitions.push({
-      partitionIndex: one.partition,
+      partitionIndex: first.partition,
       partitionMaxBytes: 0,
       acknowledgementBatches: toAcknowledgementBatches(aliases.flatMap((alias) => acknowledged.get(alias) ?? [])),
       unknownTags: null,

@@ -66,7 +66,7 @@ function contextWith(values: ReadonlyMap<symbol, unknown>): Context {
   return {
     getValue: (key) => values.get(key),
     setValue: (key, value) => contextWith(new Map(values).set(key, value)),
-    deleteValue: (key) => contextWith(new Map([...values].filter(([one]) => one !== key))),
+    deleteValue: (key) => contextWith(new Map([...values].filter(([otherKey]) => otherKey !== key))),
   }
 }
 

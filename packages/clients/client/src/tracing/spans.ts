@@ -188,8 +188,8 @@ export class Spans {
         ),
         encryption,
       )
-      for (const [at, span] of spans.entries()) {
-        span?.end({ ...positionAttributes(stored[at]!), ...(hidesKeys ? {} : contentAttributes(records[at]!)) })
+      for (const [index, span] of spans.entries()) {
+        span?.end({ ...positionAttributes(stored[index]!), ...(hidesKeys ? {} : contentAttributes(records[index]!)) })
       }
       return stored
     } catch (error) {

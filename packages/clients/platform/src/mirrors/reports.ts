@@ -110,9 +110,11 @@ export class MirrorReports {
     for (const [key, value] of this.#store.entries) {
       const report = key.startsWith(`${linkId}/broker/`) ? (value as Partial<BrokerReport> | null) : null
       if (!Array.isArray(report?.partitions)) continue
-      for (const one of (report as BrokerReport).partitions) {
-        const name = reportedName(one.topicId, one.partition)
-        if ((newest.get(name)?.leaderEpoch ?? -1) <= one.leaderEpoch) newest.set(name, { ...one, atMs: report.atMs! })
+      for (const entry of (report as BrokerReport).partitions) {
+        const name = reportedName(entry.topicId, entry.partition)
+        if ((newest.get(name)?.leaderEpoch ?? -1) <= entry.leaderEpoch) {
+          newest.set(name, { ...entry, atMs: report.atMs! })
+        }
       }
     }
     return newest

@@ -86,7 +86,7 @@ export function fromDefault(type: Avro, value: unknown): unknown {
     case 'array':
       return (value as readonly unknown[]).map((item) => fromDefault(type.items, item))
     case 'map':
-      return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, fromDefault(type.values, one)]))
+      return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, fromDefault(type.values, item)]))
     case 'union': {
       const checks = new DefaultValidator()
       const branch = type.branches.find((candidate) => checks.fits(candidate, value))

@@ -65,7 +65,7 @@ function write(type: Avro, value: unknown, out: ByteWriter, path: string): void 
     case 'array': {
       const items = value as readonly unknown[]
       if (items.length > 0) out.long(items.length)
-      for (const [at, item] of items.entries()) write(type.items, item, out, `${path}[${at}]`)
+      for (const [index, item] of items.entries()) write(type.items, item, out, `${path}[${index}]`)
       out.long(0)
       break
     }
@@ -224,7 +224,7 @@ function findFieldMismatch(type: RecordType, value: object): { problem: string; 
   }
   if (Object.keys(value).length <= known) return null
   const names = new Set(type.fields.map(({ name }) => name))
-  const unknown = Object.entries(value).find(([name, one]) => one !== undefined && !names.has(name))
+  const unknown = Object.entries(value).find(([name, item]) => item !== undefined && !names.has(name))
   if (unknown === undefined) return null
   return { problem: `has "${unknown[0]}", but "${type.name}" has no such field`, quotesData: true }
 }

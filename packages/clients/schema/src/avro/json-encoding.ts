@@ -96,9 +96,9 @@ function convertValue(type: Avro, value: unknown): unknown {
   if ((type.kind !== 'map' && type.kind !== 'record') || !isPlainObject(value)) return value
   const fields = type.kind === 'record' ? new Map(type.fields.map((field) => [field.name, field.type])) : null
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => {
+    Object.entries(value).map(([name, item]) => {
       const inner = type.kind === 'map' ? type.values : fields!.get(name)
-      return [name, inner === undefined ? one : convertValue(inner, one)]
+      return [name, inner === undefined ? item : convertValue(inner, item)]
     }),
   )
 }

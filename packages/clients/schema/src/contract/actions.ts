@@ -66,7 +66,7 @@ export class Actions {
         topic,
         exception: error.message,
       }
-      const headers = Object.fromEntries(Object.entries(about).map(([name, one]) => [`__rule.${name}`, one]))
+      const headers = Object.fromEntries(Object.entries(about).map(([name, item]) => [`__rule.${name}`, item]))
       // Copy, because the consumer may reuse its record buffers.
       const content = Buffer.from(this.#content())
       this.#deadLetter = { topic: target, key: null, value: null, [part]: content, headers }

@@ -44,7 +44,7 @@ function spendDeeply(value: CelValue): void {
     for (const key of value.keys()) spend(sizeOf(key))
   }
   if (isCelList(value) || isCelMap(value)) {
-    for (const one of value.values()) spendDeeply(one)
+    for (const item of value.values()) spendDeeply(item)
   }
 }
 
@@ -156,9 +156,9 @@ function chargeErrors(expr: Expr): void {
 }
 
 function chargeOperands(name: string, operands: readonly Expr[]): void {
-  for (const [at, operand] of operands.entries()) {
-    if (name === '_&&_' || name === '_||_' || (name === '_?_:_' && at === 0)) chargeErrors(operand)
-    else if (name === '_[_]') wrap(operand, at === 0 ? '@indexed' : '@size')
+  for (const [index, operand] of operands.entries()) {
+    if (name === '_&&_' || name === '_||_' || (name === '_?_:_' && index === 0)) chargeErrors(operand)
+    else if (name === '_[_]') wrap(operand, index === 0 ? '@indexed' : '@size')
     else if (name === 'size') wrap(operand, '@size', BigInt(CHARACTER_WORK))
     else if (!CHEAP.has(name)) wrap(operand, '@deep')
   }

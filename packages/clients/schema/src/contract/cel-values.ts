@@ -53,7 +53,7 @@ function toCel(value: unknown): CelInput {
     const near = Number(value.toString())
     return Number.isFinite(near) && Decimal.of(near).compare(value) === 0 ? near : value.toString()
   }
-  if (isPlainObject(value)) return new Map(Object.entries(value).map(([name, one]) => [name, toCel(one)]))
+  if (isPlainObject(value)) return new Map(Object.entries(value).map(([name, item]) => [name, toCel(item)]))
   return Number.isSafeInteger(value) ? BigInt(value as number) : (value as CelInput)
 }
 
@@ -64,7 +64,7 @@ export function fromCel(value: CelValue): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (isCelList(value)) return Array.from(value, fromCel)
   if (isCelMap(value)) {
-    return Object.fromEntries(Array.from(value, ([key, one]) => [String(fromCel(key)), fromCel(one)]))
+    return Object.fromEntries(Array.from(value, ([key, item]) => [String(fromCel(key)), fromCel(item)]))
   }
   if (isReflectMessage(value, TimestampSchema)) {
     return originals.get(value.message) ?? timestampDate(value.message as Timestamp)

@@ -171,9 +171,9 @@ class FieldWalker {
     if (shape.members !== undefined) return this.#record(shape, value as Record<string, unknown>, context)
     const [inner] = shape.inner!()
     const entries = Object.entries(value as object)
-      .map(([key, one]) => [key, this.value(inner!, one, context)] as const)
-      .filter(([, one]) => one !== null || shape.dropsNull !== true)
-    return shape.type === 'ARRAY' ? entries.map(([, one]) => one) : Object.fromEntries(entries)
+      .map(([key, item]) => [key, this.value(inner!, item, context)] as const)
+      .filter(([, item]) => item !== null || shape.dropsNull !== true)
+    return shape.type === 'ARRAY' ? entries.map(([, item]) => item) : Object.fromEntries(entries)
   }
 
   #record(shape: Shape, value: Readonly<Record<string, unknown>>, context: FieldContext | null): unknown {

@@ -88,8 +88,8 @@ function expandSchemas(
       ...chooseBranches(listOf(oneOf)),
       ...conditional,
     ]
-    for (const one of inner) {
-      if (isObject(one)) all.add(one)
+    for (const subschema of inner) {
+      if (isObject(subschema)) all.add(subschema)
     }
   }
   return [...all]
@@ -132,8 +132,8 @@ function schemasOfProperty(
   { properties, patternProperties, additionalProperties }: JsonObject,
   name: string,
 ): unknown[] {
-  const found = Object.entries(objectOf(patternProperties)).flatMap(([pattern, one]) =>
-    matches(pattern, name) ? [one] : [],
+  const found = Object.entries(objectOf(patternProperties)).flatMap(([pattern, subschema]) =>
+    matches(pattern, name) ? [subschema] : [],
   )
   if (Object.hasOwn(objectOf(properties), name)) found.push(objectOf(properties)[name])
   return found.length > 0 || additionalProperties === undefined ? found : [additionalProperties]

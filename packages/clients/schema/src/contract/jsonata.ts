@@ -129,5 +129,5 @@ const isClosure = (value: unknown): value is object => isPlainObject(value) && '
 function toPlainValue(value: unknown): unknown {
   if (Array.isArray(value)) return Array.from(value, toPlainValue)
   if (isClosure(value) || !isPlainObject(value) || '_jsonata_function' in value) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, toPlainValue(one)]))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toPlainValue(item)]))
 }

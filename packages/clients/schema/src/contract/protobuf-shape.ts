@@ -18,12 +18,12 @@ export function protobufShape(parsed: ParsedProto, message: ProtoMessage): Shape
   const { package: own, messageType } = parsed.file
   const all = cache.has(message)
     ? []
-    : messageType.map((message) => ({ one: message, name: own === '' ? message.name : `${own}.${message.name}` }))
-  for (const { one, name } of all) {
-    if (one === message) {
+    : messageType.map((message) => ({ message, name: own === '' ? message.name : `${own}.${message.name}` }))
+  for (const { message, name } of all) {
+    if (message === message) {
       cache.set(message, messageShape(parsed, name))
     } else {
-      for (const nested of one.nestedType) all.push({ one: nested, name: `${name}.${nested.name}` })
+      for (const nested of message.nestedType) all.push({ message: nested, name: `${name}.${nested.name}` })
     }
   }
   return cache.get(message)!
@@ -46,9 +46,9 @@ function messageShape(parsed: ParsedProto, fullName: string): Shape {
 
 function fieldShape(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): Shape {
   const entry = mapEntry(message, field)
-  const one = { ...valueShape(parsed, entry?.field[1] ?? field), isNullable: field.label !== LABEL.required }
-  if (field.label !== LABEL.repeated) return one
-  return { type: entry === null ? 'ARRAY' : 'MAP', inner: () => [one], dropsNull: true }
+  const element = { ...valueShape(parsed, entry?.field[1] ?? field), isNullable: field.label !== LABEL.required }
+  if (field.label !== LABEL.repeated) return element
+  return { type: entry === null ? 'ARRAY' : 'MAP', inner: () => [element], dropsNull: true }
 }
 
 const SCALARS: Readonly<Record<string, FieldType>> = {

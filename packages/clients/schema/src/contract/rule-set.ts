@@ -105,7 +105,7 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
   )
   checkSize(rules)
   const { enableAt } = ruleSet ?? {}
-  for (const [at, rule] of rules.entries()) {
+  for (const [index, rule] of rules.entries()) {
     if (!['ALL', 'CLIENT'].includes(enableAt ?? 'ALL')) {
       throw new RuleError(
         'INVALID_RULE',
@@ -114,7 +114,7 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
       )
     }
     // Confluent's clients skip one of the two, and do not agree which.
-    const duplicate = rules.slice(0, at).find((other) => areDuplicates(rule, other))
+    const duplicate = rules.slice(0, index).find((other) => areDuplicates(rule, other))
     if (duplicate !== undefined) {
       throw new RuleError(
         'INVALID_RULE',
@@ -128,10 +128,10 @@ export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
 
 function checkSize(rules: readonly Rule[]): void {
   let length = 0
-  for (const [at, { name, type, expr, tags }] of rules.entries()) {
+  for (const [index, { name, type, expr, tags }] of rules.entries()) {
     const maxLength = type === 'JSONATA' ? MAX_JSONATA_LENGTH : MAX_CEL_LENGTH
     length += expr.length + tags.join().length
-    if (at >= MAX_RULES || length > maxLength) {
+    if (index >= MAX_RULES || length > maxLength) {
       throw new RuleError(
         'INVALID_RULE',
         name,

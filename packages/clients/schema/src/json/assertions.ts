@@ -44,7 +44,7 @@ function canonicalKey(value: unknown): string {
   spend(STEP + (typeof value === 'string' ? value.length : 0))
   if (Array.isArray(value)) return `[${value.map(canonicalKey).join()}]`
   if (isObject(value)) {
-    const entries = Object.entries(value).map(([name, one]) => `${canonicalKey(name)}:${canonicalKey(one)}`)
+    const entries = Object.entries(value).map(([name, item]) => `${canonicalKey(name)}:${canonicalKey(item)}`)
     return `{${entries.sort().join()}}`
   }
   if (Number.isSafeInteger(value) || !isNumber(value)) return JSON.stringify(value)

@@ -114,7 +114,7 @@ export class JsonDocument {
       if (typeof $anchor === 'string') this.#schemasByLiteralId.set(`#${$anchor}`, json)
     }
     if (Array.isArray(json) || isObject(json)) {
-      for (const one of Object.values(json)) this.#indexLiteralIds(one, depth + 1)
+      for (const item of Object.values(json)) this.#indexLiteralIds(item, depth + 1)
     }
   }
 

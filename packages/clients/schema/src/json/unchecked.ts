@@ -12,8 +12,8 @@ export function explainUncheckedKeyword(document: JsonDocument): string | null {
       const { keywords, problems, resource } = document.infoOf(schema)
       if (problems.length > 0) return problems[0]!
       const { pattern, patternProperties = {}, $ref, $dynamicRef, $recursiveRef } = keywords
-      for (const one of [pattern, ...Object.keys(patternProperties as object)]) {
-        if (typeof one === 'string') matches(one, '')
+      for (const source of [pattern, ...Object.keys(patternProperties as object)]) {
+        if (typeof source === 'string') matches(source, '')
       }
       const references = [$ref, $dynamicRef, $recursiveRef].filter((reference) => typeof reference === 'string')
       const targets = references.map((reference) => document.find(reference, schema).schema)

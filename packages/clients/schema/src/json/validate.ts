@@ -197,7 +197,7 @@ class Validator {
     const patterns = isObject(patternProperties) ? Object.entries(patternProperties) : []
     const dependent = [keywords['dependentSchemas'], keywords['dependencies']].filter(isObject)
     spend(STEP * patterns.length)
-    for (const [name, one] of Object.entries(value)) {
+    for (const [name, item] of Object.entries(value)) {
       spend(STEP)
       const at = path === '' ? name : `${path}.${name}`
       if (propertyNames !== undefined && this.apply(propertyNames, name, at, null) !== null) {
@@ -207,7 +207,7 @@ class Validator {
       if (isObject(properties) && Object.hasOwn(properties, name)) schemas.push(properties[name])
       if (schemas.length === 0 && additionalProperties !== undefined) schemas.push(additionalProperties)
       for (const schema of schemas) {
-        const failure = this.apply(schema, one, at, null)
+        const failure = this.apply(schema, item, at, null)
         if (failure !== null) return failure
         evaluated?.add(name)
       }
@@ -228,10 +228,10 @@ class Validator {
     const isArray = Array.isArray(value)
     const schema = keywords[isArray ? 'unevaluatedItems' : 'unevaluatedProperties']
     if (schema === undefined || !(isArray || isObject(value))) return null
-    for (const [key, one] of isArray ? value.entries() : Object.entries(value)) {
+    for (const [key, item] of isArray ? value.entries() : Object.entries(value)) {
       if (evaluated.has(key)) continue
       const at = isArray ? `${path}[${key}]` : path === '' ? String(key) : `${path}.${key}`
-      const failure = this.apply(schema, one, at, null)
+      const failure = this.apply(schema, item, at, null)
       if (failure !== null) return failure
       evaluated.add(key)
     }

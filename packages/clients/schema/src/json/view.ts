@@ -97,10 +97,10 @@ export class Views {
     const view = this.of(document, document.root)
     const seen = new Set<View>()
     const queue = [view]
-    for (const one of queue) {
-      if (seen.has(one)) continue
-      seen.add(one)
-      queue.push(...innerViews(one))
+    for (const current of queue) {
+      if (seen.has(current)) continue
+      seen.add(current)
+      queue.push(...innerViews(current))
     }
     return view
   }

@@ -37,8 +37,8 @@ function isPhone(text: string, name: string): boolean {
 function hasLuhnChecksum(digits: string): boolean {
   let sum = 0
   for (let at = 0; at < digits.length; at++) {
-    const one = Number(digits[digits.length - 1 - at]) * (1 + (at % 2))
-    sum += one > 9 ? one - 9 : one
+    const weighted = Number(digits[digits.length - 1 - at]) * (1 + (at % 2))
+    sum += weighted > 9 ? weighted - 9 : weighted
   }
   return sum % 10 === 0
 }

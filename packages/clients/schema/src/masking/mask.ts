@@ -89,11 +89,11 @@ export class Mask {
     if (Array.isArray(value)) return value.map((item) => this.#maskValue(item, node.child(null), matchByName))
     if (!isRecord(value)) return value
     return Object.fromEntries(
-      Object.entries(value).map(([name, one]) => [
+      Object.entries(value).map(([name, item]) => [
         name,
-        matchByName && one !== null && this.#taggedFieldNames.has(name)
+        matchByName && item !== null && this.#taggedFieldNames.has(name)
           ? MASKED
-          : this.#maskValue(one, node.child(name), matchByName),
+          : this.#maskValue(item, node.child(name), matchByName),
       ]),
     )
   }
@@ -131,7 +131,7 @@ function rootsOf(known: KnownSchema, written: ProtoMessage | null): Candidate[] 
   if (!isProtobuf(known.schema)) return [{ shape: rootShape({ known }), isWriter: false }]
   const { messageType } = known.schema.parsed.file
   const all = [...messageType]
-  for (const one of all) all.push(...one.nestedType)
+  for (const message of all) all.push(...message.nestedType)
   const same = all.filter(({ name }) => name === written?.name)
   return (same.length > 0 ? same : messageType).map((message) => ({
     shape: rootShape({ known, message }),

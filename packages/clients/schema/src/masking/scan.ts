@@ -81,13 +81,13 @@ export class Scan {
   #addJson(value: unknown, path: string, name: string, declared: ReadonlySet<string>): void {
     spend(STEP)
     if (Array.isArray(value)) {
-      for (const one of value) this.#addJson(one, path, name, declared)
+      for (const item of value) this.#addJson(item, path, name, declared)
     } else if (!isRecord(value)) {
       this.#count(value, path, name)
     } else {
-      for (const [key, one] of Object.entries(value)) {
+      for (const [key, item] of Object.entries(value)) {
         const isName = declared.has(`${path}.${key}`) || (!declared.has(`${path}.*`) && PLAIN_NAME.test(key))
-        this.#addJson(one, `${path}.${isName ? key : '*'}`, isName ? key : name, declared)
+        this.#addJson(item, `${path}.${isName ? key : '*'}`, isName ? key : name, declared)
       }
     }
   }

@@ -79,8 +79,8 @@ function writeMessage(
     const entry = mapEntry(message, field)
     if (entry !== null) {
       if (!isPlainObject(given)) throw new TypeError(`${at} must be an object, because the field is a map`)
-      for (const [key, one] of Object.entries(given)) {
-        writeField(parsed, field, entry, { key: keyOf(entry, key), value: one }, writer, at)
+      for (const [key, item] of Object.entries(given)) {
+        writeField(parsed, field, entry, { key: keyOf(entry, key), value: item }, writer, at)
       }
     } else if (field.label === LABEL.repeated) {
       if (!Array.isArray(given)) {
@@ -112,10 +112,10 @@ function writeList(
   const isPacked =
     wireTypeOf(field) !== LENGTH_DELIMITED && (field.options?.['packed'] ?? parsed.file.syntax === 'proto3') === true
   if (!isPacked) {
-    for (const one of list) writeField(parsed, field, null, one, writer, path)
+    for (const item of list) writeField(parsed, field, null, item, writer, path)
   } else if (list.length > 0) {
     writer.uint32(field.number * 8 + LENGTH_DELIMITED).fork()
-    for (const one of list) writeValue(parsed, field, null, one, writer, path)
+    for (const item of list) writeValue(parsed, field, null, item, writer, path)
     writer.ldelim()
   }
 }
@@ -269,26 +269,26 @@ function readField(context: DecodeContext, message: ProtoMessage, values: Map<st
   if (!isPacked && (tag & 7) !== wireTypeOf(field)) {
     throw new RangeError(`the wire type of the field "${field.name}" does not match the schema`)
   }
-  const one = (): unknown => readValue(context, field, entry, depth)
+  const readItem = (): unknown => readValue(context, field, entry, depth)
   if (entry !== null) {
-    const { key = '', value = null } = one() as Value
+    const { key = '', value = null } = readItem() as Value
     const entries = (values.get(field.name) ?? new Map()) as Map<string, unknown>
     values.set(field.name, entries.set(String(key), value))
     return
   }
   clearOneofSiblings(message, field, values)
   if (field.label !== LABEL.repeated && field.type !== MESSAGE) {
-    values.set(field.name, one())
+    values.set(field.name, readItem())
     return
   }
   const list = (values.get(field.name) ?? []) as unknown[]
   values.set(field.name, list)
   if (isPacked) {
     const last = reader.uint32() + reader.pos
-    while (reader.pos < last) list.push(one())
+    while (reader.pos < last) list.push(readItem())
     checkEnd(reader, last)
   } else {
-    list.push(isMerged(field) ? skipMessage(reader) : one())
+    list.push(isMerged(field) ? skipMessage(reader) : readItem())
   }
 }
 

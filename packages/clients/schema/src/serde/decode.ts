@@ -83,5 +83,5 @@ function toJsonSafe(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return { base64: value.toString('base64') }
   if (Array.isArray(value)) return value.map(toJsonSafe)
   if (typeof value !== 'object' || value === null || value instanceof Decimal) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, toJsonSafe(one)]))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toJsonSafe(item)]))
 }

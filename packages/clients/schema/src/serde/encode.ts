@@ -63,7 +63,7 @@ export function messageNamed(
   const all = messages.map((message, index) => ({ message, path: [index] }))
   for (const { message, path } of all) {
     if (name === undefined || message.name === name) return { message, path }
-    for (const [at, nested] of message.nestedType.entries()) all.push({ message: nested, path: [...path, at] })
+    for (const [index, nested] of message.nestedType.entries()) all.push({ message: nested, path: [...path, index] })
   }
   return undefined
 }

@@ -127,7 +127,7 @@ export function frameOf(bytes: Buffer): Frame | null {
 /** The first message of a file is so common that it has a short form. */
 function writeIndexes(out: ByteWriter, indexes: readonly number[]): void {
   const isFirst = indexes.length === 1 && indexes[0] === 0
-  for (const one of isFirst ? [0] : [indexes.length, ...indexes]) out.long(one)
+  for (const integer of isFirst ? [0] : [indexes.length, ...indexes]) out.long(integer)
 }
 
 export function readIndexes(rest: ByteReader): number[] {

@@ -252,7 +252,7 @@ export class RegistryClient {
       const own = writeRuleNames(stored)
       const foreignRules = [...referenced.values()].flatMap(writeRuleNames).filter((name) => !own.includes(name))
       if ([stored, ...referenced.values()].some(hasInlineRules)) foreignRules.push('confluent:rules')
-      const named = Array.from(referenced, ([name, one]) => ({ name, schema: one.schema }))
+      const named = Array.from(referenced, ([name, reference]) => ({ name, schema: reference.schema }))
       const metadata = stored.metadata ?? undefined
       const ruleSet = stored.ruleSet ?? undefined
       const hasReferencedTags = [...referenced.values()].some((reference) =>

@@ -61,7 +61,7 @@ export function protobuf<T extends object>(
 }
 
 function pathTo(messages: readonly ProtoMessage[], [name, ...rest]: readonly string[]): number[] {
-  const at = messages.findIndex((message) => message.name === name)
-  if (at === -1) throw new SchemaError('INVALID_USAGE', `the .proto file does not define message "${name}"`)
-  return rest.length === 0 ? [at] : [at, ...pathTo(messages[at]!.nestedType, rest)]
+  const index = messages.findIndex((message) => message.name === name)
+  if (index === -1) throw new SchemaError('INVALID_USAGE', `the .proto file does not define message "${name}"`)
+  return rest.length === 0 ? [index] : [index, ...pathTo(messages[index]!.nestedType, rest)]
 }

@@ -88,7 +88,7 @@ function withNumbers(value: unknown): unknown {
   if (typeof value === 'bigint') return String(Number(value)) === String(value) ? Number(value) : value
   if (Array.isArray(value)) return value.map(withNumbers)
   if (!isPlainObject(value) || value instanceof Decimal) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withNumbers(one)]))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, withNumbers(item)]))
 }
 
 /** Returns the output of the schema. Throws TypeError with the first issues. */

@@ -121,8 +121,8 @@ export function checkKey({ keyNames, keyLabels, kind }: QueryPlan): void {
 function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Create): Source {
   const { columns, topic } = source
   if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`invalid topic name "${topic}". Set KAFKA_TOPIC`)
-  for (const [at, { name, type, role, header }] of columns.entries()) {
-    if (columns.findIndex((column) => column.name === name) < at) throw new SqlError(`duplicate column name ${name}`)
+  for (const [index, { name, type, role, header }] of columns.entries()) {
+    if (columns.findIndex((column) => column.name === name) < index) throw new SqlError(`duplicate column name ${name}`)
     if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_')) {
       throw new SqlError(`${name} is a reserved system column. Rename the column`)
     }

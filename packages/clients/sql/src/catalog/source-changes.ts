@@ -12,8 +12,8 @@ export interface Trait {
 
 /** Describes the first difference between two lists of the same traits, or returns null. */
 export function describeChange(before: readonly Trait[], after: readonly Trait[]): string | null {
-  for (const [at, old] of before.entries()) {
-    const { text, identity = text } = after[at]!
+  for (const [index, old] of before.entries()) {
+    const { text, identity = text } = after[index]!
     if ((old.identity ?? old.text) !== identity) {
       return `${old.name} would change from ${old.text || 'none'} to ${text || 'none'}`
     }
@@ -48,8 +48,8 @@ function incompatibleColumnChange(before: Source, after: Source): string | null 
   if (before.value.format === 'AUTO') return null
   const oldColumns = before.columns.filter(({ role }) => role !== 'key')
   const newColumns = after.columns.filter(({ role }) => role !== 'key')
-  for (const [at, old] of oldColumns.entries()) {
-    const column = newColumns[at]
+  for (const [index, old] of oldColumns.entries()) {
+    const column = newColumns[index]
     // Protobuf's field numbers and `insert into ... values` depend on the position.
     if (column?.name !== old.name) return `the column ${old.name} would move, but new columns must come last`
     if (columnText(column) !== columnText(old)) {

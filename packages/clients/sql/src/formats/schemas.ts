@@ -27,9 +27,9 @@ export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PRO
 function selectRoot(known: KnownSchema, { schemaName }: Encoding): SchemaRoot & { readonly path: number[] | null } {
   if (!isProtobuf(known.schema)) return { known, message: null, path: null }
   const messages = known.schema.parsed.file.messageType
-  const at = schemaName === undefined ? 0 : messages.findIndex(({ name }) => name === schemaName.split('.').at(-1))
-  if (messages[at] === undefined) throw new SqlError(`the schema has no message ${schemaName ?? ''}`.trim())
-  return { known, message: messages[at], path: [at] }
+  const index = schemaName === undefined ? 0 : messages.findIndex(({ name }) => name === schemaName.split('.').at(-1))
+  if (messages[index] === undefined) throw new SqlError(`the schema has no message ${schemaName ?? ''}`.trim())
+  return { known, message: messages[index], path: [index] }
 }
 
 interface RegisteredSchema {

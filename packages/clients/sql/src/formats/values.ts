@@ -44,12 +44,12 @@ export function avroValue(value: Value, given: Avro): unknown {
   }
   if (avro.kind !== 'map' && avro.kind !== 'record') return value
   return Object.fromEntries(
-    Object.entries(value as JsonObject).map(([name, one]) => {
+    Object.entries(value as JsonObject).map(([name, item]) => {
       const field = avro.kind === 'map' ? { name, type: avro.values } : findByName(avro.fields, name)
       if (field === undefined) throw new TypeError(`the schema has no field ${name}`)
       // As in ksqlDB, a field that cannot be null gets its default. The encoder fills it in.
-      const usesDefault = one === null && 'default' in field && field.type.kind !== 'union'
-      return [field.name, usesDefault ? undefined : avroValue(one, field.type)]
+      const usesDefault = item === null && 'default' in field && field.type.kind !== 'union'
+      return [field.name, usesDefault ? undefined : avroValue(item, field.type)]
     }),
   )
 }
@@ -80,16 +80,19 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
   const single = (value: Value, { type, typeName }: ProtoField): unknown =>
     TYPES[type] === 'message' ? protobufValue(value, parsed, parsed.message(typeName!)!) : value
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => {
+    Object.entries(value).map(([name, candidate]) => {
       const field = findByName(message.field, name)
-      if (field === undefined || one === null) return [field?.name ?? name, one]
+      if (field === undefined || candidate === null) return [field?.name ?? name, candidate]
       const item = mapEntry(message, field)?.field[1]
-      if (item !== undefined && isObject(one)) {
-        return [field.name, Object.fromEntries(Object.entries(one).map(([key, inner]) => [key, single(inner, item)]))]
+      if (item !== undefined && isObject(candidate)) {
+        return [
+          field.name,
+          Object.fromEntries(Object.entries(candidate).map(([key, inner]) => [key, single(inner, item)])),
+        ]
       }
       const isMessageList = field.label === LABEL.repeated && TYPES[field.type] === 'message'
       const entry = isMessageList ? entryOf(parsed.message(field.typeName!)!.field) : null
-      const items = entry !== null && isObject(one) ? entryList(one, TYPES[entry.key.type]!) : one
+      const items = entry !== null && isObject(candidate) ? entryList(candidate, TYPES[entry.key.type]!) : candidate
       return [
         field.name,
         Array.isArray(items) ? items.map((inner: Value) => single(inner, field)) : single(items, field),

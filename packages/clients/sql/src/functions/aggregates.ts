@@ -52,12 +52,12 @@ function sumAggregate({ kind }: SqlType): Omit<Aggregate, 'type' | 'result'> {
     const sum = mergeSums(state as Sum, other)
     return kind === 'DOUBLE' ? [sum[0], sum[1], 0, sum[3]] : sum
   }
-  const one = (number: Numeric, count: number): Sum =>
+  const sumOf = (number: Numeric, count: number): Sum =>
     kind !== 'DOUBLE' && isExact(number) ? [number, null, 0, count] : [0, Number(number), 0, count]
   return {
     initial: (): Sum => [0, null, 0, 0],
-    add: (state, value) => plus(state, one(requireNumber(value), 1)),
-    remove: (state, value) => plus(state, one(negative(requireNumber(value)), -1)),
+    add: (state, value) => plus(state, sumOf(requireNumber(value), 1)),
+    remove: (state, value) => plus(state, sumOf(negative(requireNumber(value)), -1)),
     merge: (state, other) => plus(state, other as Sum),
   }
 }

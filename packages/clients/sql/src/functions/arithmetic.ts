@@ -29,9 +29,9 @@ export function operation(operator: Operator, left: SqlType, right: SqlType): Op
     const type = left.kind === 'BIGINT' || right.kind === 'BIGINT' ? BIGINT : INTEGER
     return { type, run: operator === '/' ? quotient : EXACT_OPERATORS[operator] }
   }
-  const [one, other] = [digitsOf(left), digitsOf(right)]
-  if (one === null || other === null) return { type: NUMBER, run: EXACT_OPERATORS[operator] }
-  const [precision, scale] = resultDigits(operator, one, other)
+  const [leftDigits, rightDigits] = [digitsOf(left), digitsOf(right)]
+  if (leftDigits === null || rightDigits === null) return { type: NUMBER, run: EXACT_OPERATORS[operator] }
+  const [precision, scale] = resultDigits(operator, leftDigits, rightDigits)
   const run: Operation['run'] = (first, second) => {
     const [left, right] = [Decimal.of(first), Decimal.of(second)]
     if (operator === '/') return right.unscaled === 0n ? null : left.dividedBy(right, scale)

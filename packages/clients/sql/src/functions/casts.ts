@@ -27,14 +27,14 @@ export function cast(value: Value, from: SqlType, to: SqlType, format: typeof te
   if (!isObject(value)) return null
   const entries = Object.entries(value)
   if (to.kind !== 'STRUCT') {
-    return Object.fromEntries(entries.map(([key, one]) => [key, cast(one, itemOf(from), itemOf(to), format)]))
+    return Object.fromEntries(entries.map(([key, item]) => [key, cast(item, itemOf(from), itemOf(to), format)]))
   }
-  const given = entries.map(([name, one]) => ({ name, one }))
+  const given = entries.map(([name, item]) => ({ name, item }))
   const fields = from.kind === 'STRUCT' ? from.fields : []
   return Object.fromEntries(
     to.fields.map(({ name, type }) => [
       name,
-      cast(findByName(given, name)?.one ?? null, findByName(fields, name)?.type ?? ANY, type, format),
+      cast(findByName(given, name)?.item ?? null, findByName(fields, name)?.type ?? ANY, type, format),
     ]),
   )
 }

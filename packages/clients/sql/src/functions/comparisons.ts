@@ -56,15 +56,15 @@ function compareComposites(left: object, right: object): number {
   const itemsOf = (value: object): readonly Value[] =>
     Array.isArray(value)
       ? (value as Value[])
-      : Object.entries(value as Record<string, Value>).sort(([one], [other]) => (one < other ? -1 : 1))
+      : Object.entries(value as Record<string, Value>).sort(([name], [other]) => (name < other ? -1 : 1))
   const [leftItems, rightItems] = [itemsOf(left), itemsOf(right)]
   const kindOf = (value: Value): string =>
     value === null ? '~' : isNumber(value) ? 'number' : value instanceof Time ? 'string' : typeof value
   if (Array.isArray(left) !== Array.isArray(right)) return Array.isArray(left) ? -1 : 1
   for (let at = 0; at < leftItems.length && at < rightItems.length; at++) {
-    const [one, other] = [leftItems[at]!, rightItems[at]!]
-    if (kindOf(one) !== kindOf(other)) return kindOf(one) < kindOf(other) ? -1 : 1
-    const found = one === other ? 0 : order(one, other)
+    const [first, second] = [leftItems[at]!, rightItems[at]!]
+    if (kindOf(first) !== kindOf(second)) return kindOf(first) < kindOf(second) ? -1 : 1
+    const found = first === second ? 0 : order(first, second)
     if (found !== 0) return found
   }
   return leftItems.length - rightItems.length
@@ -80,10 +80,10 @@ function looksLikeDate(value: Value): boolean {
 
 /** null if an operand is not temporal, or only one is a time of day. Numbers are epoch ms. */
 function compareTimes(left: Value, right: Value): number | null {
-  const [one, other] = [timeOf(left), timeOf(right)]
-  if (one === null || other === null) return null
-  const needsSameKind = one.kind === 'time' || other.kind === 'time' || isNumber(left) || isNumber(right)
-  return needsSameKind && one.kind !== other.kind ? null : Math.sign(Number(one.nanos - other.nanos))
+  const [first, second] = [timeOf(left), timeOf(right)]
+  if (first === null || second === null) return null
+  const needsSameKind = first.kind === 'time' || second.kind === 'time' || isNumber(left) || isNumber(right)
+  return needsSameKind && first.kind !== second.kind ? null : Math.sign(Number(first.nanos - second.nanos))
 }
 
 export function describeValue(value: Value): string {

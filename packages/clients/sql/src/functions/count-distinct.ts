@@ -21,7 +21,7 @@ export function addDistinct(state: Value, value: Value, sets?: DistinctSets): Va
   let set: SetHandle | null = null
   for (const part of partsOf(state as State)) {
     if (Array.isArray(part)) {
-      for (const one of part) values.set(identityOf(one), one)
+      for (const item of part) values.set(identityOf(item), item)
     } else {
       set = set === null ? part : sets.union(set, part)
     }

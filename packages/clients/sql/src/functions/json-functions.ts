@@ -56,7 +56,7 @@ export const jsonFunctions: Functions = {
   }),
   json_records: define(['any'], mapOf(STRING), (json) => {
     const value = tryParse(json)
-    return isObject(value) ? Object.fromEntries(Object.entries(value).map(([key, one]) => [key, asText(one)])) : null
+    return isObject(value) ? Object.fromEntries(Object.entries(value).map(([key, item]) => [key, asText(item)])) : null
   }),
 }
 

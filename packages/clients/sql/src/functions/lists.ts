@@ -123,8 +123,8 @@ export const listAggregates: Readonly<Record<string, readonly [AggregateFactory,
       type: arrayOf(type),
       acceptsNull: true,
       remove: (state, value) => {
-        const at = (state as Items).findLastIndex((item) => equalityKey(item) === equalityKey(value))
-        return at < 0 ? state : (state as Items).toSpliced(at, 1)
+        const index = (state as Items).findLastIndex((item) => equalityKey(item) === equalityKey(value))
+        return index < 0 ? state : (state as Items).toSpliced(index, 1)
       },
     }),
     0,

@@ -52,18 +52,18 @@ function plus(left: Numeric, right: Numeric): Numeric | null {
 export function divide(left: Numeric, right: Numeric): Numeric | null {
   const isFloat = (typeof left === 'number' && typeof right === 'number') || !isExact(left) || !isExact(right)
   if (isFloat || Decimal.of(right).unscaled === 0n) return finite(Number(left) / Number(right))
-  const [one, other] = [Decimal.of(left), Decimal.of(right)]
-  const zeros = other.precision - other.scale - Math.min(1, one.precision - one.scale)
-  const scale = Math.max(QUOTIENT_SCALE + Math.max(0, zeros), one.scale)
-  return withSqlErrors(() => simplify(one.dividedBy(other, scale)))
+  const [first, second] = [Decimal.of(left), Decimal.of(right)]
+  const zeros = second.precision - second.scale - Math.min(1, first.precision - first.scale)
+  const scale = Math.max(QUOTIENT_SCALE + Math.max(0, zeros), first.scale)
+  return withSqlErrors(() => simplify(first.dividedBy(second, scale)))
 }
 
 /** Less than 0 if `left` is smaller. As in PostgreSQL, NaN is the largest number, and equal to itself. */
 export function compareNumbers(left: Numeric, right: Numeric): number {
-  const [one, other] = [Number(left), Number(right)]
-  if (Number.isNaN(one) || Number.isNaN(other)) return Number(Number.isNaN(one)) - Number(Number.isNaN(other))
-  if (one !== other) return one < other ? -1 : 1
-  const isPlain = (typeof left === 'number' && typeof right === 'number') || !Number.isFinite(one)
+  const [first, second] = [Number(left), Number(right)]
+  if (Number.isNaN(first) || Number.isNaN(second)) return Number(Number.isNaN(first)) - Number(Number.isNaN(second))
+  if (first !== second) return first < second ? -1 : 1
+  const isPlain = (typeof left === 'number' && typeof right === 'number') || !Number.isFinite(first)
   return isPlain ? 0 : Decimal.of(left).compare(Decimal.of(right))
 }
 

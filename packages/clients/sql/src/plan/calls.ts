@@ -42,17 +42,17 @@ export function compileCall<Input>(
   checkArity(call, definition)
   const { params, returns, run, acceptsNull } = definition
   const kinds = args.map((_, index) => (params[index] ?? params.at(-1)!).replace('?', '') as Kind)
-  for (const [at, arg] of args.entries()) checkKind(kinds[at]!, arg, call.args[at]!, call.name)
+  for (const [index, arg] of args.entries()) checkKind(kinds[index]!, arg, call.args[index]!, call.name)
   const isCheap = CONSTANT_COST_FUNCTIONS.includes(call.name)
   return {
     type: typeof returns === 'function' ? returns(args.map(({ type }) => type)) : returns,
     evaluate: (input) => {
       const values: Value[] = []
       spend(2)
-      for (const [at, { evaluate }] of args.entries()) {
-        const value = isCheap && at === 0 ? evaluate(input) : chargeFor(evaluate(input))
+      for (const [index, { evaluate }] of args.entries()) {
+        const value = isCheap && index === 0 ? evaluate(input) : chargeFor(evaluate(input))
         if (value === null && !acceptsNull) return null
-        values.push(value === null ? null : coerceArgument(kinds[at]!, value, call.args[at]!, call.name))
+        values.push(value === null ? null : coerceArgument(kinds[index]!, value, call.args[index]!, call.name))
       }
       const result = withSqlErrors(() => run(...values))
       return isCheap ? result : chargeFor(result)

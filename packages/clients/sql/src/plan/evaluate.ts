@@ -145,7 +145,7 @@ function compileLogical<Input>(
   left: CompiledExpression<Input>,
   right: CompiledExpression<Input>,
 ): CompiledExpression<Input> {
-  for (const [at, side] of [left, right].entries()) checkKind('boolean', side, args[at]!, name)
+  for (const [index, side] of [left, right].entries()) checkKind('boolean', side, args[index]!, name)
   const shortCircuitValue = name === 'or'
   return {
     type: BOOLEAN,

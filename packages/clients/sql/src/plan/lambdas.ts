@@ -58,7 +58,7 @@ export function compileLambdaCall<Input>(
     },
   })
   const collect = (items: Value[][]): Value =>
-    isMap ? Object.fromEntries(items.map(([key, value]) => [asText(key!), value!])) : items.map(([one]) => one!)
+    isMap ? Object.fromEntries(items.map(([key, value]) => [asText(key!), value!])) : items.map(([item]) => item!)
   if (name === 'reduce') {
     const first = compile(args[1]!, resolver)
     // The result may be wider than the first state: 0 plus a double is a double.

@@ -50,11 +50,11 @@ function comparison<Input>(
   return {
     type: BOOLEAN,
     evaluate: (input) => {
-      const one = left.evaluate(input)
-      if (one === null) return false
+      const first = left.evaluate(input)
+      if (first === null) return false
       return sides.some(({ evaluate, compare }) => {
-        const other = evaluate(input)
-        return other !== null && test(compare(chargeFor(one), chargeFor(other)))
+        const second = evaluate(input)
+        return second !== null && test(compare(chargeFor(first), chargeFor(second)))
       })
     },
   }
@@ -66,18 +66,20 @@ function comparer(
   right: CompiledExpression<never>,
 ): (left: Value, right: Value) => number {
   if (left.isSampled || right.isSampled) return order
-  const [one, other] = [left.type, right.type]
-  if (one.kind === 'STRING' && other.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
+  const [first, second] = [left.type, right.type]
+  if (first.kind === 'STRING' && second.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
   // `rowtime > '2026-03-01T10:00:00'`
   const isRowTime = (index: number): boolean => {
     const operand = call.args[index]!
     return operand.type === 'column' && /^(?:rowtime|windowstart|windowend)$/i.test(operand.path.at(-1)!)
   }
-  if (other.kind === 'STRING' && isRowTime(0)) return (a, b) => order(toTimestamp(a), b)
-  if (one.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, toTimestamp(b))
-  if (commonType([one, other]) !== null || isTimeComparison(one, other) || isTimeComparison(other, one)) return order
+  if (second.kind === 'STRING' && isRowTime(0)) return (a, b) => order(toTimestamp(a), b)
+  if (first.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, toTimestamp(b))
+  if (commonType([first, second]) !== null || isTimeComparison(first, second) || isTimeComparison(second, first)) {
+    return order
+  }
   throw new SqlError(
-    `${typeText(one)} cannot be compared with ${typeText(other)}. For example, use cast(... as string)`,
+    `${typeText(first)} cannot be compared with ${typeText(second)}. For example, use cast(... as string)`,
     call.at,
   )
 }

@@ -117,7 +117,7 @@ export async function commitStart(
   )
   await groups.commit(
     applicationId,
-    history.flat().map(({ from, to: _to, ...one }) => ({ ...one, offset: from })),
+    history.flat().map(({ from, to: _to, ...partition }) => ({ ...partition, offset: from })),
   )
 }
 

@@ -30,15 +30,15 @@ export async function resolveInputs(
 ): Promise<Inputs> {
   const names = [from, ...joins.map(({ source }) => source)]
   const known = names.map(({ name }) => catalog.source(name) ?? undeclaredSource(name.text, []))
-  for (const [at, { name }] of names.entries()) {
-    if (known[at]!.conflicts?.includes(name.text) === true) throw ambiguousName(name.text, known[at]!)
+  for (const [index, { name }] of names.entries()) {
+    if (known[index]!.conflicts?.includes(name.text) === true) throw ambiguousName(name.text, known[index]!)
   }
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
-  for (const [at, source] of known.entries()) {
+  for (const [index, source] of known.entries()) {
     const bounds = await boundsOf(environment.kafka, source.topic)
     // For a declared source, this only checks early for classified fields.
     const columns = await sampleColumns(environment, source, bounds, inputs.reader)
-    const kind = names[at]!.isTable ? 'table' : source.kind
+    const kind = names[index]!.isTable ? 'table' : source.kind
     inputs.sources.push({ ...source, kind, columns: source.columns.length > 0 ? source.columns : columns })
     inputs.bounds.push(bounds)
   }

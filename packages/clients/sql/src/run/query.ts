@@ -260,9 +260,12 @@ export class Query implements ResultMetadata {
 
   #trackMovedKeys(): void {
     const { sources, bounds } = this.#inputs
-    for (const [at, source] of sources.entries()) {
+    for (const [index, source] of sources.entries()) {
       if (source.kind === 'table') {
-        this.#superseded.set(at, new SupersededRecords(source, bounds[at]!.ends.length, this.#environment.onProblem))
+        this.#superseded.set(
+          index,
+          new SupersededRecords(source, bounds[index]!.ends.length, this.#environment.onProblem),
+        )
       }
     }
   }

@@ -41,7 +41,7 @@ export class ResultTable {
     for (const result of results) this.#set(String(this.#appended++), result)
     const { orderBy, limit } = this.#select
     if (limit !== null && this.#results.size > 2 * limit) {
-      const sorted = [...this.#results].sort(([, one], [, other]) => compare(orderBy, one, other))
+      const sorted = [...this.#results].sort(([, result], [, other]) => compare(orderBy, result, other))
       for (const [key] of sorted.slice(limit)) this.#set(key, null)
     }
     return results.map(({ row }) => row!)
@@ -84,9 +84,9 @@ export class ResultTable {
 
 /** Nulls come last. */
 function compare(orderBy: readonly Order[], first: Result, second: Result): number {
-  for (const [at, { isDescending }] of orderBy.entries()) {
-    const left = first.order[at]!
-    const right = second.order[at]!
+  for (const [index, { isDescending }] of orderBy.entries()) {
+    const left = first.order[index]!
+    const right = second.order[index]!
     if (left === null || right === null) {
       if (left !== right) return left === null ? 1 : -1
       continue

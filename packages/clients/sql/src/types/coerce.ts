@@ -94,7 +94,7 @@ function convert(value: Exclude<Value, null>, type: SqlType, path: string, unwra
       const entries = mapEntries(value, unwrap)
       return (
         entries &&
-        Object.fromEntries(entries.map(([key, one]) => [key, coerce(one, type.item, `a value of ${path}`, unwrap)]))
+        Object.fromEntries(entries.map(([key, item]) => [key, coerce(item, type.item, `a value of ${path}`, unwrap)]))
       )
     }
     case 'STRUCT':

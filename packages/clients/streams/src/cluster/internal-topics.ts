@@ -110,10 +110,10 @@ function countRepartitions(
 }
 
 function copartitionError(topics: readonly [string, string], counts: ReadonlyMap<string, number>): StreamsError {
-  const [one, other] = topics.map((topic) => `"${topic}" has ${counts.get(topic)} partitions`)
+  const [first, second] = topics.map((topic) => `"${topic}" has ${counts.get(topic)} partitions`)
   return new StreamsError(
     'PARTITION_COUNT_MISMATCH',
-    `the application joins two topics, but ${one}, and ${other}. Joined topics must be co-partitioned. Recreate one of them with the same partition count, or use \`repartition({ numberOfPartitions })\``,
+    `the application joins two topics, but ${first}, and ${second}. Joined topics must be co-partitioned. Recreate one of them with the same partition count, or use \`repartition({ numberOfPartitions })\``,
   )
 }
 
@@ -129,8 +129,8 @@ async function createAndVerify(kafka: Kafka, required: readonly NewTopic[]): Pro
     if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
   }
   const infos = await kafka.engine.topics(required.map(({ name }) => name))
-  for (const [at, { name, partitions }] of required.entries()) {
-    const found = infos[at]!.partitions.length
+  for (const [index, { name, partitions }] of required.entries()) {
+    const found = infos[index]!.partitions.length
     if (found === partitions) continue
     throw new StreamsError(
       'PARTITION_COUNT_MISMATCH',

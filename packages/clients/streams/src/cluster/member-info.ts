@@ -185,7 +185,7 @@ function writeTaskId(writer: Writer, id: string): void {
 
 function writeList<T>(writer: Writer, list: readonly T[], write: (item: T) => void): void {
   writer.count(list.length)
-  for (const one of list) write(one)
+  for (const item of list) write(item)
 }
 
 function readList<T>(reader: Reader, read: () => T): T[] {

@@ -25,8 +25,8 @@ export function encodeMetadata(times: ReadonlyMap<string, number>): string {
 /** Returns the newest time of each processor. Offsets without times, and those of other applications, have none. */
 export function decodeMetadata(committed: readonly (OffsetAndMetadata | null)[]): Map<string, number> {
   const times = new Map<string, number>()
-  for (const one of committed) {
-    const bytes = Buffer.from(one?.metadata ?? '', 'base64')
+  for (const commit of committed) {
+    const bytes = Buffer.from(commit?.metadata ?? '', 'base64')
     if (bytes[0] !== VERSION || bytes.length < HEADER_BYTES + 4) continue
     let at = HEADER_BYTES + 4
     for (let left = bytes.readInt32BE(HEADER_BYTES); left > 0; left--) {

@@ -15,14 +15,14 @@ export async function resetOffsets(
     if (policy === 'earliest') continue
     const own = partitions.filter(({ topic }) => topics.includes(topic))
     const committed = await consumer.committed(own)
-    for (const one of own.filter((_, index) => committed[index] === null)) {
+    for (const uncommitted of own.filter((_, index) => committed[index] === null)) {
       if (policy === 'none') {
         throw new StreamsError(
           'NO_OFFSET',
-          `partition ${one.partition} of "${one.topic}" has no committed offset, and \`offsetResetPolicy\` is \`none\`: set the offsets of the group first`,
+          `partition ${uncommitted.partition} of "${uncommitted.topic}" has no committed offset, and \`offsetResetPolicy\` is \`none\`: set the offsets of the group first`,
         )
       }
-      consumer.seek(one, policy === 'latest' ? policy : { timestamp: now - policy.byDurationMs })
+      consumer.seek(uncommitted, policy === 'latest' ? policy : { timestamp: now - policy.byDurationMs })
     }
   }
 }

@@ -16,8 +16,8 @@ export class RepartitionPurge {
 
   /** Call after each commit. */
   committed(offsets: readonly OffsetAndMetadata[]): void {
-    for (const one of offsets) {
-      if (this.#topics.has(one.topic)) this.#processed.set(`${one.topic}/${one.partition}`, one)
+    for (const commit of offsets) {
+      if (this.#topics.has(commit.topic)) this.#processed.set(`${commit.topic}/${commit.partition}`, commit)
     }
     const { clock, logger } = this.#kafka.engine.world
     if (clock.monotonic() < this.#nextPurgeAt || this.#processed.size === 0) return

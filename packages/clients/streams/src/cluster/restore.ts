@@ -45,15 +45,15 @@ export async function restore(
     offsets.listEnds(partitions, { isolation: 'uncommitted' }),
   ])
   const ranges = []
-  for (const [at, { topic, offset: to, leaderEpoch }] of ends.entries()) {
-    const start = starts[at]!.offset
+  for (const [index, { topic, offset: to, leaderEpoch }] of ends.entries()) {
+    const start = starts[index]!.offset
     const known = restoredOffsets?.get(topic)
     if (known !== undefined) {
       const observedEpoch = known.offset < start ? leaderEpoch : known.leaderEpoch
       ranges.push({ topic, partition, from: Math.max(start, known.offset), to, observedEpoch })
       continue
     }
-    const table = tables.get(names[at]!)
+    const table = tables.get(names[index]!)
     ranges.push({
       topic,
       partition,

@@ -103,8 +103,8 @@ export class SavedState {
   /** Call with each response of the producer. */
   stored(results: readonly RecordMetadata[]): void {
     // One send can span several changelog partitions. Only the last offset of each matters.
-    for (const [at, { topic, partition, offset }] of results.entries()) {
-      if (results[at + 1]?.partition === partition) continue
+    for (const [index, { topic, partition, offset }] of results.entries()) {
+      if (results[index + 1]?.partition === partition) continue
       const id = `${topic}/${partition}`
       if (this.#offsets.has(id)) {
         this.#offsets.set(id, offset === null ? null : this.#positionAt(topic, partition, offset + 1))
@@ -129,8 +129,8 @@ export class SavedState {
 
   /** Call after a successful restore, to make the tables readable. */
   async endRestore(task: SavedTask): Promise<void> {
-    for (const one of this.#checkpointsOf([task])) {
-      if (one.table.isLoading) await this.#dir.endLoad(one)
+    for (const checkpoint of this.#checkpointsOf([task])) {
+      if (checkpoint.table.isLoading) await this.#dir.endLoad(checkpoint)
     }
     for (const table of task.tables.values()) this.#restoring.delete(table)
   }

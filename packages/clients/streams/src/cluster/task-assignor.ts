@@ -97,10 +97,10 @@ function distributeTasks(tasks: readonly Task[], members: readonly Member[], rep
       const best = eligible.find((member) => member === task.owner) ?? withNewestState(eligible, task)
       return { candidates: eligible.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
     })
-    for (const [at, assignee] of assignBalanced(items, members.length).entries()) {
+    for (const [index, assignee] of assignBalanced(items, members.length).entries()) {
       if (assignee === -1) continue
-      hostProcesses.get(unassigned[at]!)!.add(processOf(members[assignee]!))
-      assign(unassigned[at]!, members[assignee]!)
+      hostProcesses.get(unassigned[index]!)!.add(processOf(members[assignee]!))
+      assign(unassigned[index]!, members[assignee]!)
     }
   }
   distribute(tasks, (task, member) => {

@@ -117,9 +117,9 @@ class Batcher {
     this.#runningCalls++
     for (const { identity } of batch) this.#busyKeys.add(identity)
     try {
-      for (const [at, result] of (await this.#resultsOf(batch, clock)).entries()) {
-        if (result instanceof Error) batch[at]!.reject(result)
-        else batch[at]!.resolve(result)
+      for (const [index, result] of (await this.#resultsOf(batch, clock)).entries()) {
+        if (result instanceof Error) batch[index]!.reject(result)
+        else batch[index]!.resolve(result)
       }
     } catch (error) {
       for (const { reject } of batch) reject(error)

@@ -155,8 +155,8 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
     if (isLeft) {
       watermark?.onAdvance(function* (time) {
         for (const closed of unmatched!.takeClosedAt(time)) {
-          for (const one of closed) {
-            emitUnmatched({ ...one, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }, one.isLeft, one.value)
+          for (const entry of closed) {
+            emitUnmatched({ ...entry, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }, entry.isLeft, entry.value)
           }
           yield true
         }
@@ -171,8 +171,8 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
         return emitsUnmatched ? emitUnmatched(record, isLeft, value) : context.drop(record, 'its key is null')
       }
       if (usesStreamTime && timestamp === unmatched.newestTime) {
-        for (const one of unmatched.takeClosed(isLeft, timestamp)) {
-          emitUnmatched({ ...record, key: one.key, timestamp: one.timestamp }, one.isLeft, one.value)
+        for (const entry of unmatched.takeClosed(isLeft, timestamp)) {
+          emitUnmatched({ ...record, key: entry.key, timestamp: entry.timestamp }, entry.isLeft, entry.value)
         }
       }
       const found = otherStore.fetch(key, timestamp - beforeMs, timestamp + afterMs)

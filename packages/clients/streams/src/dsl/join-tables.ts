@@ -73,10 +73,10 @@ export function joinedView<K, V, O, R>(
       const getLeft = left.open(context, reading)
       const getRight = right.open(context, reading)
       return (key) =>
-        after(bothOf(getLeft(key), getRight(key)), ([one, other]) => {
-          if ((one === null && (needs.left || other === null)) || (other === null && needs.right)) return null
-          const timestamp = Math.max(one?.timestamp ?? 0, other?.timestamp ?? 0)
-          const result = joiner(one?.value ?? null, other?.value ?? null, key)
+        after(bothOf(getLeft(key), getRight(key)), ([first, second]) => {
+          if ((first === null && (needs.left || second === null)) || (second === null && needs.right)) return null
+          const timestamp = Math.max(first?.timestamp ?? 0, second?.timestamp ?? 0)
+          const result = joiner(first?.value ?? null, second?.value ?? null, key)
           return after(result, (value) => (value === null ? null : { value, timestamp }))
         })
     },

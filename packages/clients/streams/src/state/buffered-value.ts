@@ -29,7 +29,7 @@ export function encodeBuffered(value: BufferedValue): Buffer {
     ...lengthPrefixed(Buffer.from(origin.topic)),
     int32(origin.partition),
     int32(list.length),
-    ...list.flatMap(([name, one]) => [...lengthPrefixed(Buffer.from(name)), ...lengthPrefixed(one)]),
+    ...list.flatMap(([name, headerValue]) => [...lengthPrefixed(Buffer.from(name)), ...lengthPrefixed(headerValue)]),
     ...lengthPrefixed(prior),
     ...(isSame ? [int32(SAME_AS_PRIOR)] : lengthPrefixed(oldValue)),
     ...lengthPrefixed(newValue),

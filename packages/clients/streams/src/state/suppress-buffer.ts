@@ -119,7 +119,10 @@ export class SuppressBuffer<K, V> implements StateStore {
 function sizeOf(id: string, { prior, oldValue, newValue, headers, origin }: BufferedValue): number {
   const isSame = oldValue !== null && prior?.equals(oldValue) === true
   const values = (prior?.length ?? 0) + (isSame ? 0 : (oldValue?.length ?? 0)) + (newValue?.length ?? 0)
-  const inHeaders = flattenHeaders(headers).reduce((sum, [name, one]) => sum + name.length + (one?.length ?? 0), 0)
+  const inHeaders = flattenHeaders(headers).reduce(
+    (sum, [name, headerValue]) => sum + name.length + (headerValue?.length ?? 0),
+    0,
+  )
   // The times, the offset and the partition have 28 bytes.
   return 28 + id.length + values + origin.topic.length + inHeaders
 }

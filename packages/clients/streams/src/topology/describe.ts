@@ -20,12 +20,12 @@ function subTopology({ id, nodes, isGlobal }: SubTopology): string {
   for (const name of hashOrder(nodes.map((node) => node.name))) {
     described.set(name, { node: nodes.find((node) => node.name === name)!, predecessors: [], successors: [], size: 1 })
   }
-  for (const one of described.values()) {
-    for (const parent of one.node.parents) {
+  for (const description of described.values()) {
+    for (const parent of description.node.parents) {
       const before = described.get(parent)!
-      insert(one.predecessors, before)
-      insert(before.successors, one)
-      grow(before, one.size)
+      insert(description.predecessors, before)
+      insert(before.successors, description)
+      grow(before, description.size)
     }
   }
   if (isGlobal) {
@@ -61,8 +61,8 @@ function grow(node: NodeDescription, by: number): void {
 
 /** Java sorts neighbours while it still counts sizes, so their order depends on the sizes at that time. */
 function insert(sorted: NodeDescription[], node: NodeDescription): void {
-  const at = sorted.findIndex((other) => compare(node, other) < 0)
-  sorted.splice(at < 0 ? sorted.length : at, 0, node)
+  const index = sorted.findIndex((other) => compare(node, other) < 0)
+  sorted.splice(index < 0 ? sorted.length : index, 0, node)
 }
 
 function compare(a: NodeDescription, b: NodeDescription): number {

@@ -136,8 +136,15 @@ function buildResponse(
     const topic = name ?? topicId
     const size = bytes.reduce((sum, { length }) => sum + length, 0)
     if (name !== undefined) call.broker.topicMetrics.mark(name, 'BytesOutPerSec', size)
-    for (const [at, { first, last }] of acquired.entries()) {
-      call.transferred({ api: 'ShareFetch', topic, partition, from: first, to: last + 1, bytes: at === 0 ? size : 0 })
+    for (const [index, { first, last }] of acquired.entries()) {
+      call.transferred({
+        api: 'ShareFetch',
+        topic,
+        partition,
+        from: first,
+        to: last + 1,
+        bytes: index === 0 ? size : 0,
+      })
     }
   }
   for (const { topicId, partition, errorCode } of acknowledged) {

@@ -44,11 +44,11 @@ type BatchSource = Pick<TimeSearchView, 'budget' | 'logStartOffset' | 'read'>
  * timestamps, the time of its file counts.
  */
 export async function findByTimestamp(log: TimeSearchView, timestamp: number): Promise<TimestampOffset | null> {
-  for (const [at, segment] of log.segments.entries()) {
+  for (const [index, segment] of log.segments.entries()) {
     const latest = await log.reader.maxTimestamp(segment)
     if ((latest >= 0 ? latest : await log.reader.modifiedMs(segment)) < timestamp) continue
     const from = Math.max(await log.reader.offsetBefore(segment, timestamp), segment.baseOffset, log.logStartOffset)
-    return await findBetween(log, timestamp, from, log.segments[at + 1]?.baseOffset ?? log.endOffset)
+    return await findBetween(log, timestamp, from, log.segments[index + 1]?.baseOffset ?? log.endOffset)
   }
   return null
 }
@@ -83,11 +83,11 @@ function findBetween(log: BatchSource, timestamp: number, from: number, to: numb
 export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOffset | null> {
   let latest = Number.NEGATIVE_INFINITY
   let latestIndex = 0
-  for (const [at, segment] of log.segments.entries()) {
+  for (const [index, segment] of log.segments.entries()) {
     const timestamp = await log.reader.maxTimestamp(segment)
     if (timestamp <= latest) continue
     latest = timestamp
-    latestIndex = at
+    latestIndex = index
   }
   const segment = log.segments[latestIndex]!
   const from = Math.max(segment.maxTimestampOffset, segment.baseOffset)

@@ -159,7 +159,7 @@ class WalRecovery {
     const name = segmentFileName(baseLsn, WAL_SUFFIX)
     const path = `${this.#walDir}/${name}`
     const { entries, faults, lastCommitStart, end } = decodeWalFile(await readExisting(disk, path), baseLsn)
-    const wasFlushed = ({ position: at }: WalFault): boolean => nextLsn !== null || at < lastCommitStart
+    const wasFlushed = ({ position }: WalFault): boolean => nextLsn !== null || position < lastCommitStart
     // The last commit may have been acknowledged too, unless a part of it never reached the disk.
     const isTorn = faults.some((fault) => !wasFlushed(fault) && fault.isIncomplete)
     const damage = isTorn ? faults.filter(wasFlushed) : faults

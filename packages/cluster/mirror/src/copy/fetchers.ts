@@ -62,8 +62,8 @@ export class Fetchers {
     for (const current of this.#copies.keys()) {
       if (!assigned.has(current)) this.#copies.delete(current)
     }
-    for (const one of assigned) {
-      if (!this.#copies.has(one)) this.#copies.set(one, new PartitionCopy(one, this.#clock))
+    for (const mirrored of assigned) {
+      if (!this.#copies.has(mirrored)) this.#copies.set(mirrored, new PartitionCopy(mirrored, this.#clock))
     }
     this.#dispatch.wake()
   }
@@ -173,17 +173,17 @@ export class Fetchers {
   ): Promise<void> {
     const byName = new Map<string, FetchTarget>()
     const isById = responses[0]?.topic === ''
-    for (const one of targets) {
-      const { partition, topicState } = one.copy.mirrored
-      byName.set(`${isById ? topicState.sourceTopicId : partition.topic}/${partition.index}`, one)
+    for (const mirrored of targets) {
+      const { partition, topicState } = mirrored.copy.mirrored
+      byName.set(`${isById ? topicState.sourceTopicId : partition.topic}/${partition.index}`, mirrored)
     }
     let bytes = 0
     const handled = responses.flatMap(({ topic, topicId, partitions }) =>
       partitions.map(async (data) => {
         const name = `${isById ? topicId : topic}/${data.partitionIndex}`
-        const one = byName.get(name)
-        if (!byName.delete(name) || !this.#copies.has(one!.copy.mirrored)) return
-        const { copy, offset, leaderEpoch } = one!
+        const mirrored = byName.get(name)
+        if (!byName.delete(name) || !this.#copies.has(mirrored!.copy.mirrored)) return
+        const { copy, offset, leaderEpoch } = mirrored!
         const records = toSingleBuffer(data.records ?? [])
         bytes += records.length
         await copy

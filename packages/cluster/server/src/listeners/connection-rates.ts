@@ -63,8 +63,8 @@ export class ConnectionRates {
     let rate = this.#ipRates.get(ip)
     if (rate !== undefined) return rate
     if (this.#ipRates.size >= EVICTION_THRESHOLD) {
-      for (const [other, one] of this.#ipRates) {
-        if (one.isIdle(nowMs)) this.#ipRates.delete(other)
+      for (const [other, rate] of this.#ipRates) {
+        if (rate.isIdle(nowMs)) this.#ipRates.delete(other)
       }
     }
     rate = this.#newRate()

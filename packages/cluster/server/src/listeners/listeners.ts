@@ -117,15 +117,15 @@ export class NodeListeners {
     if (auditTopic !== null) this.#auditTopic = auditTopic
     const audit = createAuditLog(kind, options, auditTopic)
     if (audit !== null) this.audits.set(kind, audit)
-    for (const one of this.#boundListeners) {
-      if (one.kind !== kind) continue
-      const { name } = one.config
+    for (const bound of this.#boundListeners) {
+      if (bound.kind !== kind) continue
+      const { name } = bound.config
       const isInterBrokerOnly = name === config.interBrokerListenerName && clientListeners > 1
-      const handler = createDispatcher(kind, options, limits.maxRequestBytes, one.authentication, audit)
-      one.listener = await ServerListener.listen<ConnectionContext>({
+      const handler = createDispatcher(kind, options, limits.maxRequestBytes, bound.authentication, audit)
+      bound.listener = await ServerListener.listen<ConnectionContext>({
         name,
-        network: one.port.asNetwork(),
-        address: one.port.address,
+        network: bound.port.asNetwork(),
+        address: bound.port.address,
         clock: world.clock,
         logger: world.logger.child('network'),
         metrics,
@@ -134,7 +134,7 @@ export class NodeListeners {
         pool: this.#pool,
         memory: this.#memory,
         readBuffer: this.#readBuffer,
-        ...connectionQuota(configs, name, this.#connectionsOfOthers(one), isInterBrokerOnly, defaultLimit),
+        ...connectionQuota(configs, name, this.#connectionsOfOthers(bound), isInterBrokerOnly, defaultLimit),
         admit: (ip) => rates.admit(ip, name, configs, options.image().clientQuotas, isInterBrokerOnly),
       })
     }

@@ -93,10 +93,10 @@ export class SummaryThreads implements RecordSummarizer {
   /** Buffers are pooled, because allocating one costs more than reading the batch. */
   #acquireBuffer(length: number): SharedArrayBuffer {
     const size = Math.max(MIN_BUFFER_BYTES, 2 ** Math.ceil(Math.log2(length)))
-    const at = this.#pooledBuffers.findIndex(({ byteLength }) => byteLength === size)
-    if (at < 0) return new SharedArrayBuffer(size)
+    const index = this.#pooledBuffers.findIndex(({ byteLength }) => byteLength === size)
+    if (index < 0) return new SharedArrayBuffer(size)
     this.#pooledBytes -= size
-    return this.#pooledBuffers.splice(at, 1)[0]!
+    return this.#pooledBuffers.splice(index, 1)[0]!
   }
 
   /** Evicts the oldest buffers first, because their sizes may never be needed again. */

@@ -50,9 +50,10 @@ function isTrusted(leaf: X509Certificate, { ca, cert, pfx, passphrase }: SecureC
   const roots = certificatesIn(ca)
   const intermediates = new Set(certificatesIn(Buffer.isBuffer(pfx) ? pkcs12Certificates(pfx, passphrase ?? '') : cert))
   const chain = [leaf]
-  for (const one of chain) {
-    const hasSigned = (issuer: X509Certificate): boolean => one.checkIssued(issuer) && one.verify(issuer.publicKey)
-    if (roots.some((root) => root.raw.equals(one.raw) || hasSigned(root))) return true
+  for (const certificate of chain) {
+    const hasSigned = (issuer: X509Certificate): boolean =>
+      certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey)
+    if (roots.some((root) => root.raw.equals(certificate.raw) || hasSigned(root))) return true
     for (const other of intermediates) {
       if (hasSigned(other) && intermediates.delete(other)) chain.push(other)
     }

@@ -85,9 +85,9 @@ export function* uploadedSegments(
 
 /** The first offset at which the segment and the log differ, or one of them ends. */
 export function commonEnd(log: PartitionLog, { epochs, nextOffset }: RemoteSegment): number {
-  for (const [at, { epoch, startOffset }] of epochs.entries()) {
+  for (const [index, { epoch, startOffset }] of epochs.entries()) {
     const from = Math.max(startOffset, log.firstOffsetWithEpoch)
-    const to = epochs[at + 1]?.startOffset ?? nextOffset
+    const to = epochs[index + 1]?.startOffset ?? nextOffset
     if (from >= to) continue
     if (log.epochForOffset(from) !== epoch) return from
     const { endOffset } = log.endOffsetForEpoch(epoch)

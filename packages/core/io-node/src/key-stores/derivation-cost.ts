@@ -55,9 +55,9 @@ function hasStandardTags({ tag, content }: DerValue, depth = 0): boolean {
 function iterationsIn(values: readonly DerValue[], depth = 0): number {
   if (depth > MAX_DEPTH) return 0
   let total = 0
-  for (const [at, { tag, content }] of values.entries()) {
-    if (tag === OCTET_STRING && values[at + 1]?.tag === INTEGER) {
-      const integers = values.slice(at + 1, at + 4).filter((value) => value.tag === INTEGER)
+  for (const [index, { tag, content }] of values.entries()) {
+    if (tag === OCTET_STRING && values[index + 1]?.tag === INTEGER) {
+      const integers = values.slice(index + 1, index + 4).filter((value) => value.tag === INTEGER)
       const [count, r, p] = integers.map((value) => Number.parseInt(value.content.toString('hex'), 16) || 1)
       total += p === undefined ? count! : count! * r! * p
     } else if ([SEQUENCE, EXPLICIT, OCTET_STRING].includes(tag)) {

@@ -93,7 +93,7 @@ export async function createBackup(
       `another process committed run ${number} of ${archive.url} concurrently. That run is complete, and this one was discarded`,
     )
   }
-  for (const one of previous === null ? [run] : [previous, run]) await removeOrphanedChunks(archive, one)
+  for (const current of previous === null ? [run] : [previous, run]) await removeOrphanedChunks(archive, current)
   if (options.note !== false) {
     const copied = run.topics.filter(({ partitions }) =>
       partitions.every(({ unavailable }) => unavailable === undefined),

@@ -153,17 +153,21 @@ export class CutFinder {
   /** Returns true if it has decided a transaction. */
   #settle(cut: Cut, firstMarkers: ReadonlyMap<string, Marker>): boolean {
     let hasChanged = false
-    for (const one of cut.pending.filter(({ isCommit }) => isCommit === null)) {
-      const { marker, epoch, producerId } = one
+    for (const transaction of cut.pending.filter(({ isCommit }) => isCommit === null)) {
+      const { marker, epoch, producerId } = transaction
       const latest = this.#latestMarkers.get(producerId)
       // With KIP-890, the markers of a transaction have the epoch after that of its records.
       const hasEnded = latest !== undefined && latest.epoch > epoch
       if (marker === null) {
-        if (hasEnded) this.#decide(cut, one, latest.isCommit && latest.epoch === epoch + 1)
-      } else if (hasEnded || marker.offset < cut.offset || this.#matchesByTime(one, firstMarkers.get(producerId))) {
-        this.#decide(cut, one, marker.isCommit)
+        if (hasEnded) this.#decide(cut, transaction, latest.isCommit && latest.epoch === epoch + 1)
+      } else if (
+        hasEnded ||
+        marker.offset < cut.offset ||
+        this.#matchesByTime(transaction, firstMarkers.get(producerId))
+      ) {
+        this.#decide(cut, transaction, marker.isCommit)
       }
-      hasChanged ||= one.isCommit !== null
+      hasChanged ||= transaction.isCommit !== null
     }
     return hasChanged
   }
@@ -185,15 +189,15 @@ export class CutFinder {
   }
 
   /** A transaction consumed up to `offset`, so extends the cut there and resolves the transactions before it. */
-  #includeConsumed({ offset, ...at }: { topic: string; partition: number; offset: number }): boolean {
-    const cut = this.all.get(partitionName(at))
+  #includeConsumed({ offset, ...partition }: { topic: string; partition: number; offset: number }): boolean {
+    const cut = this.all.get(partitionName(partition))
     if (cut === undefined || offset > Math.max(cut.log.maxCut, cut.log.chunks.at(-1)?.to ?? 0)) return false
     const read = cut.pending.filter(
       ({ first, marker, isCommit }) => isCommit === null && marker !== null && first < offset,
     )
     const hasChanged = offset > cut.offset || read.length > 0
     cut.offset = Math.max(cut.offset, offset)
-    for (const one of read) this.#decide(cut, one, one.marker!.isCommit)
+    for (const transaction of read) this.#decide(cut, transaction, transaction.marker!.isCommit)
     return hasChanged
   }
 }

@@ -39,16 +39,16 @@ export function toAvro(schema: Schema, given: unknown, keepsNull = false): unkno
           [field.name, toAvro(field.schema, valueOf(fields, field.name, undefined, false), keepsNull)] as const,
       )
       if (name !== UNION) return Object.fromEntries(entries)
-      const at = entries.findIndex(([, one]) => one !== null)
-      if (at < 0) return null
-      return needsName(schema, at) ? Object.fromEntries([entries[at]!]) : entries[at]![1]
+      const index = entries.findIndex(([, item]) => item !== null)
+      if (index < 0) return null
+      return needsName(schema, index) ? Object.fromEntries([entries[index]!]) : entries[index]![1]
     }
     case 'array':
       return itemsOf(value).map((item) => toAvro(schema.items!, item, keepsNull))
     case 'map': {
-      const entries = entriesOf(value).map(([key, one]) => [key, toAvro(schema.values!, one, keepsNull)] as const)
+      const entries = entriesOf(value).map(([key, item]) => [key, toAvro(schema.values!, item, keepsNull)] as const)
       if (hasTextKeys(schema)) return Object.fromEntries(entries)
-      return entries.map(([key, one]) => ({ key: toAvro(schema.keys!, key), value: one }))
+      return entries.map(([key, item]) => ({ key: toAvro(schema.keys!, key), value: item }))
     }
     default:
       return value
@@ -69,11 +69,14 @@ function defaultOf(schema: Schema, given: unknown): unknown {
     const parts = schema.fields!.map(({ name, schema: inner }) => {
       return [name, defaultOf(inner, (given as Fields)[name] ?? inner.default)] as const
     })
-    return schema.name === UNION ? (parts.find(([, one]) => one !== null)?.[1] ?? null) : Object.fromEntries(parts)
+    return schema.name === UNION ? (parts.find(([, item]) => item !== null)?.[1] ?? null) : Object.fromEntries(parts)
   }
   if (schema.type === 'array') return itemsOf(given).map((item) => defaultOf(schema.items!, item))
   if (schema.type === 'map') {
-    const entries = entriesOf(given).map(([key, one]) => [defaultOf(schema.keys!, key), defaultOf(schema.values!, one)])
+    const entries = entriesOf(given).map(([key, item]) => [
+      defaultOf(schema.keys!, key),
+      defaultOf(schema.values!, item),
+    ])
     return hasTextKeys(schema) ? Object.fromEntries(entries) : entries.map(([key, value]) => ({ key, value }))
   }
   const value = toAvro(schema, given)

@@ -17,7 +17,7 @@ const INT: Schema = { type: 'int32' }
 const LONG: Schema = { type: 'int64' }
 const REGIONS = ['north', 'east', 'south', 'west']
 
-const one = <T>(choices: readonly T[]): T => choices[Math.floor(Math.random() * choices.length)]!
+const pick = <T>(choices: readonly T[]): T => choices[Math.floor(Math.random() * choices.length)]!
 const upTo = (limit: number): number => 1 + Math.floor(Math.random() * limit)
 
 const KINDS: Readonly<Record<string, Kind>> = {
@@ -28,7 +28,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       registertime: Date.now(),
       userid: `User_${upTo(9)}`,
       regionid: `Region_${upTo(9)}`,
-      gender: one(['MALE', 'FEMALE', 'OTHER']),
+      gender: pick(['MALE', 'FEMALE', 'OTHER']),
     }),
   },
   pageviews: {
@@ -48,8 +48,8 @@ const KINDS: Readonly<Record<string, Kind>> = {
       stars: upTo(5),
       route_id: upTo(9999),
       rating_time: Date.now(),
-      channel: one(['ios', 'android', 'web']),
-      message: one(['on time', 'too late', 'friendly crew', 'never again']),
+      channel: pick(['ios', 'android', 'web']),
+      message: pick(['on time', 'too late', 'friendly crew', 'never again']),
     }),
   },
   orders: {
@@ -63,7 +63,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       orderid,
       itemid: `Item_${upTo(999)}`,
       orderunits: upTo(1000) / 100,
-      region: one(REGIONS),
+      region: pick(REGIONS),
     }),
   },
 }

@@ -65,7 +65,7 @@ function plainToJson(value: unknown): unknown {
     throw new DataError('schemaless JSON cannot represent dates or times. Convert them to strings or numbers first')
   }
   const entries = value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(value)
-  return Object.fromEntries(entries.map(([key, one]) => [String(key), plainToJson(one)]))
+  return Object.fromEntries(entries.map(([key, item]) => [String(key), plainToJson(item)]))
 }
 
 function logicalToJson({ name, ...schema }: Schema, value: unknown, { decimals }: JsonOptions): unknown {
@@ -83,10 +83,10 @@ function mapToJson(schema: Schema, value: unknown, options: JsonOptions): unknow
   const entries = entriesOf(value)
   const keys = schema.keys!
   if (keys.type === 'string' && keys.optional !== true) {
-    return Object.fromEntries(entries.map(([key, one]) => [String(key), toJson(schema.values!, one, options)]))
+    return Object.fromEntries(entries.map(([key, item]) => [String(key), toJson(schema.values!, item, options)]))
   }
-  const pairs = entries.map(([key, one]) => [toJson(keys, key, options), toJson(schema.values!, one, options)])
-  return options.namesEntries === true ? pairs.map(([key, one]) => ({ key, value: one })) : pairs
+  const pairs = entries.map(([key, item]) => [toJson(keys, key, options), toJson(schema.values!, item, options)])
+  return options.namesEntries === true ? pairs.map(([key, item]) => ({ key, value: item })) : pairs
 }
 
 /**

@@ -42,9 +42,9 @@ export class Loggers {
     const changed = this.names.filter(
       (candidate) => name === 'root' || candidate === name || candidate.startsWith(`${name}.`),
     )
-    for (const one of changed) {
-      levels.set(one, level)
-      this.#changedAt.set(one, this.#clock.now())
+    for (const loggerName of changed) {
+      levels.set(loggerName, level)
+      this.#changedAt.set(loggerName, this.#clock.now())
     }
     return changed
   }

@@ -282,9 +282,11 @@ class WorkerSinkTask {
     ]
     const names: string[] = []
     for (const [name, values] of Object.entries(original.headers)) {
-      for (const one of Array.isArray(values) ? (values as readonly (Buffer | null)[]) : [values as Buffer | null]) {
+      for (const headerValue of Array.isArray(values)
+        ? (values as readonly (Buffer | null)[])
+        : [values as Buffer | null]) {
         names.push(name)
-        parts.push(runStage('HEADER_CONVERTER', () => header.fromBytes(topic, one)))
+        parts.push(runStage('HEADER_CONVERTER', () => header.fromBytes(topic, headerValue)))
       }
     }
     if (!parts.some((part) => part instanceof Promise)) {

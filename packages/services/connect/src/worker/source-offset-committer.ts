@@ -46,7 +46,7 @@ export class SourceOffsetCommitter {
         await stored
         await earlier
         if (this.#error !== null) return
-        for (const one of offsets) this.#committable.set(JSON.stringify(one.partition), one)
+        for (const entry of offsets) this.#committable.set(JSON.stringify(entry.partition), entry)
         onStored()
       } catch (error) {
         this.#fail(error as Error)

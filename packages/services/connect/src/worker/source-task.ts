@@ -146,8 +146,8 @@ class WorkerSourceTask {
         await this.#addRaw(record, batches)
         continue
       }
-      const one = await this.#convertWithRetries(recordOf(record), record.source)
-      if (one !== null) batches.push(one)
+      const converted = await this.#convertWithRetries(recordOf(record), record.source)
+      if (converted !== null) batches.push(converted)
     }
     for (const { topic } of batches) {
       if (!this.#preparedTopics.has(topic)) await this.#prepareTopic(topic)
@@ -157,7 +157,7 @@ class WorkerSourceTask {
     const offsets = latest.map(({ source, offset }) => ({ partition: source, offset }))
     const waiting = (records as readonly SourceRecord[]).filter((record) => record.acknowledge !== undefined)
     const acknowledge = (): void => {
-      for (const one of waiting) one.acknowledge!()
+      for (const record of waiting) record.acknowledge!()
     }
     if (this.#isExactlyOnce) {
       await this.#sendInTransaction(batches, offsets)
@@ -177,8 +177,10 @@ class WorkerSourceTask {
       return
     }
     for (const record of records) {
-      const one = await this.#convertWithRetries(recordOfRaw(topic, record), source)
-      if (one !== null) batches.push({ ...one, onAcknowledged: (metadata) => onAcknowledged?.([record], metadata) })
+      const converted = await this.#convertWithRetries(recordOfRaw(topic, record), source)
+      if (converted !== null) {
+        batches.push({ ...converted, onAcknowledged: (metadata) => onAcknowledged?.([record], metadata) })
+      }
     }
   }
 
@@ -208,7 +210,7 @@ class WorkerSourceTask {
     const metadata = await this.#producer.transact((transaction) =>
       Promise.all(all.map(({ topic, records }) => transaction.sendBatch(topic, records))),
     )
-    for (const [at, { onAcknowledged }] of batches.entries()) onAcknowledged?.(metadata[at]!)
+    for (const [index, { onAcknowledged }] of batches.entries()) onAcknowledged?.(metadata[index]!)
     this.#committer.stored([...last.values()])
   }
 
@@ -225,9 +227,9 @@ class WorkerSourceTask {
     if (record === null) return null
     const { topic, partition, timestamp } = record
     const headers: Record<string, (Buffer | null)[]> = {}
-    for (const one of record.headers) {
-      const bytes = await runStage('HEADER_CONVERTER', () => header.toBytes(topic, one.data))
-      ;(headers[one.key] ??= []).push(bytes)
+    for (const candidate of record.headers) {
+      const bytes = await runStage('HEADER_CONVERTER', () => header.toBytes(topic, candidate.data))
+      ;(headers[candidate.key] ??= []).push(bytes)
     }
     const converted = {
       key: await runStage('KEY_CONVERTER', () => key.toBytes(topic, record.key)),

@@ -361,8 +361,15 @@ export class Worker {
       // An Apache Kafka worker may have accepted these settings, and stored the tasks.
       checkConnectorConfig(this.host, connector, props)
       await this.allowlist.run((refused) => {
-        const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), isCurrent, reportRetry }
-        return connector.type === 'sink' ? runSink(host, connector, one) : runSource(host, connector, one)
+        const spec = {
+          connector: name,
+          task,
+          props,
+          signal: AbortSignal.any([signal, refused]),
+          isCurrent,
+          reportRetry,
+        }
+        return connector.type === 'sink' ? runSink(host, connector, spec) : runSource(host, connector, spec)
       })
     } catch (error) {
       if (!signal.aborted) await this.#fail(name, task, error, host)

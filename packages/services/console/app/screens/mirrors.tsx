@@ -125,13 +125,13 @@ const MAX_NOTES = 20
 /** Many partitions often have the same reason, so each reason appears once. */
 function Notes({ mirror: { problems, warnings, waitingFor, partitions } }: { readonly mirror: MirrorRow }): VNode {
   const reasons = partitions.flatMap((partition) =>
-    [partition.reason, partition.gap].flatMap((text) => (text === null ? [] : { one: partition, text })),
+    [partition.reason, partition.gap].flatMap((text) => (text === null ? [] : { partition, text })),
   )
   const ofPartitions = Array.from(
     Map.groupBy(reasons, ({ text }) => text),
     ([text, [first, ...more]]) => {
       const others = more.length === 0 ? '' : ` and ${plural(more.length, 'other partition')}`
-      return `${first!.one.topic}-${first!.one.partition}${others}: ${text}`
+      return `${first!.partition.topic}-${first!.partition.partition}${others}: ${text}`
     },
   )
   const notes = [

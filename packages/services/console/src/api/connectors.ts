@@ -164,8 +164,8 @@ async function list(call: Call): Promise<ConnectorList> {
     workerOf(call).get('expanded', '/connectors?expand=status&expand=info', call.signal),
     call.watcher.latest(),
   ])
-  const rows = Object.entries(found).map(async ([name, one]) =>
-    connectorRow(name, one, await topicsOf(call, name, one), snapshot, call.watcher),
+  const rows = Object.entries(found).map(async ([name, expanded]) =>
+    connectorRow(name, expanded, await topicsOf(call, name, expanded), snapshot, call.watcher),
   )
   const connectors = await Promise.all(rows)
   return { time: snapshot.time, connectors: connectors.sort((a, b) => (a.name < b.name ? -1 : 1)) }
@@ -194,15 +194,15 @@ async function page(call: Call): Promise<ConnectorPage> {
     configOf(call),
     call.watcher.latest(),
   ])
-  const one: ExpandedConnector = { status, info: { config } }
-  const [topics, positions] = await Promise.all([topicsOf(call, name, one), positionsOf(call, status.type)])
+  const expanded: ExpandedConnector = { status, info: { config } }
+  const [topics, positions] = await Promise.all([topicsOf(call, name, expanded), positionsOf(call, status.type)])
   return {
     time: snapshot.time,
-    connector: connectorRow(name, one, topics, snapshot, call.watcher),
-    parts: [{ id: null, ...status.connector }, ...status.tasks].map(({ id, state, worker_id: at, trace }) => ({
+    connector: connectorRow(name, expanded, topics, snapshot, call.watcher),
+    parts: [{ id: null, ...status.connector }, ...status.tasks].map(({ id, state, worker_id: workerId, trace }) => ({
       id,
       state: state.toLowerCase(),
-      worker: at ?? '',
+      worker: workerId ?? '',
       reason: rootCause(trace),
       trace: trace ?? null,
     })),
@@ -261,8 +261,8 @@ async function settings(call: Call): Promise<Settings> {
   const described = known.map(({ definition }) => {
     const { name, type, default_value: byDefault, documentation } = definition
     const warning = warningOf(definition)
-    const one = entry(name, byDefault, documentation, type === 'PASSWORD' || isSecretName(name))
-    return warning === null ? one : { ...one, warning }
+    const setting = entry(name, byDefault, documentation, type === 'PASSWORD' || isSecretName(name))
+    return warning === null ? setting : { ...setting, warning }
   })
   // Settings without a fixed name.
   const others = Object.keys(config).filter((name) => !described.some((setting) => setting.name === name))

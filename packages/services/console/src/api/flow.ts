@@ -148,12 +148,12 @@ async function connectorsOf(call: Call, { hasConnect }: ClusterSnapshot): Promis
   const found: Connectors = { sources: [], sinks: new Map(), uses: [], gaps: [] }
   // In `ottla dev`, a request would start the worker.
   if (!hasConnect || call.connectWorker === null || !call.isAdministrator) return found
-  const add = async ([name, one]: [string, ExpandedConnector]): Promise<void> => {
-    const topics = await topicsOf(call, name, one)
-    if (one.status.type !== 'sink') return void found.sources.push({ id: name, writes: topics })
-    const group = sinkGroup(name, one.info.config)
+  const add = async ([name, connector]: [string, ExpandedConnector]): Promise<void> => {
+    const topics = await topicsOf(call, name, connector)
+    if (connector.status.type !== 'sink') return void found.sources.push({ id: name, writes: topics })
+    const group = sinkGroup(name, connector.info.config)
     found.sinks.set(group, name)
-    const topic = one.info.config['errors.deadletterqueue.topic.name']
+    const topic = connector.info.config['errors.deadletterqueue.topic.name']
     if (topic !== undefined) found.uses.push({ group, topic, access: 'writes' })
   }
   try {

@@ -156,7 +156,7 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   }
   const requested = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
   const { ranges, leftOut } = await rangesOf(leaders, watcher, requested)
-  const scans = ranges.map(({ partition: one, position, end }) => new PartitionScan(options, one, position, end))
+  const scans = ranges.map(({ partition, position, end }) => new PartitionScan(options, partition, position, end))
   yield* releasingSent(merge(scans, leftOut, isBackwards, limit, clock), options)
 }
 

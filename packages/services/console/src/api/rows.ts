@@ -81,8 +81,8 @@ function readersOf({ groups }: ClusterSnapshot): Map<string, { count: number; la
       readers.set(topic, all)
       all.count++
       if (members.length === 0) continue
-      for (const one of lag ?? []) {
-        if (one.topic === topic && one.lagMs !== null) all.lagMs = Math.max(all.lagMs ?? 0, one.lagMs)
+      for (const entry of lag ?? []) {
+        if (entry.topic === topic && entry.lagMs !== null) all.lagMs = Math.max(all.lagMs ?? 0, entry.lagMs)
       }
     }
   }

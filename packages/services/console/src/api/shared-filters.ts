@@ -106,7 +106,7 @@ async function storeOf({ kafka, path }: Call): Promise<TopicStore<NamedFilter>> 
 /** Omits a filter whose key has another name, because nobody could delete it. */
 async function filtersOn(call: Call, store: TopicStore<NamedFilter>): Promise<NamedFilter[]> {
   const entries = await storeCall(call, (options) => store.read(options))
-  return [...entries].flatMap(([name, one]) => (one.name === name ? [one] : []))
+  return [...entries].flatMap(([name, filter]) => (filter.name === name ? [filter] : []))
 }
 
 function listOf(filters: readonly NamedFilter[]): SharedFilters {

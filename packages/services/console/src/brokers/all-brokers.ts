@@ -158,8 +158,8 @@ export class AllBrokers {
     )
     // Keep the old addresses of unreachable brokers, which may recover.
     const found = new Map(this.#addresses)
-    for (const [at, { id, host }] of others.entries()) {
-      const described = responses[at]
+    for (const [index, { id, host }] of others.entries()) {
+      const described = responses[index]
       if (described == null) continue
       found.delete(id)
       const entry = described[0]?.entries[0]

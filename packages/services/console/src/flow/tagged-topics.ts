@@ -35,8 +35,8 @@ export class TaggedTopics {
       if (found?.id !== id) {
         unread.push(subject)
       } else {
-        for (const one of found.fields) {
-          fields.push({ ...one, topic, field: one.field + (part === 'key' ? ' in the key' : '') })
+        for (const field of found.fields) {
+          fields.push({ ...field, topic, field: field.field + (part === 'key' ? ' in the key' : '') })
         }
       }
     }

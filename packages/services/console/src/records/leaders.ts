@@ -57,9 +57,9 @@ export class Leaders {
           partial(this.#kafka.admin().offsets.list(locations, position, { isolation, signal: controller.signal })),
         )
         if (succeeded.length === 0 && failed.size > 0) throw [...failed.values()][0]!
-        for (const one of remaining) {
-          const error = failed.get(`${topic}-${one}`)
-          if (error !== undefined) leftOut.push({ partition: one, reason: `the leader returned ${error.code}` })
+        for (const partition of remaining) {
+          const error = failed.get(`${topic}-${partition}`)
+          if (error !== undefined) leftOut.push({ partition, reason: `the leader returned ${error.code}` })
         }
         return { offsets: new Map(succeeded.map((result) => [result.partition, result.offset])), leftOut }
       } catch (error) {
@@ -91,9 +91,9 @@ export class Leaders {
       }
     }
     try {
-      for await (const one of found) {
+      for await (const result of found) {
         await check()
-        yield one
+        yield result
       }
     } catch (error) {
       // The new topic may not have the offset.

@@ -27,12 +27,12 @@ export async function* tail(
     const decided = await undecided.decide(partition)
     const ends = await leaders.offsets(topic, partition, 'end', isCommitted)
     const scans: PartitionScan[] = []
-    for (const [one, end] of ends.offsets) {
-      const position = positions.get(one) ?? end
-      positions.set(one, end)
+    for (const [partitionId, end] of ends.offsets) {
+      const position = positions.get(partitionId) ?? end
+      positions.set(partitionId, end)
       const begin = Math.max(position, end - MAX_RECORDS)
       skipped += begin - position
-      if (begin < end) scans.push(new PartitionScan(options, one, begin, end))
+      if (begin < end) scans.push(new PartitionScan(options, partitionId, begin, end))
     }
     await Promise.all(scans.map((scan) => scan.readAll()))
     for (const scan of scans) {

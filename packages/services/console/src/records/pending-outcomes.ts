@@ -30,7 +30,7 @@ export class PendingOutcomes {
   async decide(partition: number | null): Promise<RecordOutcome[]> {
     if (this.#offsets.size === 0) return []
     const { offsets: ends } = await this.#leaders.offsets(this.#options.topic, partition, 'end', true)
-    return (await Promise.all(Array.from(ends, ([one, end]) => this.#decideBefore(one, end)))).flat()
+    return (await Promise.all(Array.from(ends, ([partitionId, end]) => this.#decideBefore(partitionId, end)))).flat()
   }
 
   async #decideBefore(partition: number, lastStableOffset: number): Promise<RecordOutcome[]> {

@@ -40,12 +40,12 @@ export async function rangesOf(
   let leftOut = mergeSkipped(starts.leftOut, ends.leftOut)
   if (ends.offsets.size === 0) throw new UnreadableError(leftOut)
   const positions = after === '' ? await positionsOf() : parseCursor(after)
-  const ranges = [...ends.offsets].flatMap(([one, end]) => {
-    const first = starts.offsets.get(one)
-    const position = positions(one)
+  const ranges = [...ends.offsets].flatMap(([partitionId, end]) => {
+    const first = starts.offsets.get(partitionId)
+    const position = positions(partitionId)
     if (first === undefined || position === null) return []
     const inside = Math.max(first, Math.min(position, end))
-    return [{ partition: one, position: inside, end: isBackwards ? first : end }]
+    return [{ partition: partitionId, position: inside, end: isBackwards ? first : end }]
   })
   // A resumed search does not need the partitions that it has finished.
   return { ranges, leftOut: leftOut.filter((omitted) => after === '' || positions(omitted.partition) !== null) }

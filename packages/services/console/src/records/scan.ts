@@ -222,7 +222,7 @@ export class PartitionScan {
         continue
       }
       this.#options.charge(sizeOfRows(result.records))
-      for (const [at, row] of result.records.entries()) this.#ranks.set(row, this.searched + result.ranks[at]!)
+      for (const [index, row] of result.records.entries()) this.#ranks.set(row, this.searched + result.ranks[index]!)
       this.searched += result.searched
       this.undecoded ??= result.undecoded
       this.isMasked ||= result.isMasked

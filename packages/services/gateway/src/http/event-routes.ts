@@ -67,8 +67,8 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
     throw new GatewayError(422, 'Specify the topics that the token grants access to in `read` or `write`')
   }
   const rights = await rightsOfTopics(caller.kafka, names)
-  for (const [at, { mayRead, mayWrite, isMissing }] of rights.entries()) {
-    const name = names[at]!
+  for (const [index, { mayRead, mayWrite, isMissing }] of rights.entries()) {
+    const name = names[index]!
     if (isMissing) throw new GatewayError(40_401, `The topic ${name} does not exist`)
     const lacking = read.includes(name) && !mayRead ? 'READ' : write.includes(name) && !mayWrite ? 'WRITE' : null
     if (lacking !== null) throw new GatewayError(40_301, `This request requires ${lacking} permission on topic ${name}`)

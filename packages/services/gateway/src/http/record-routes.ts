@@ -88,15 +88,15 @@ async function produce(exchange: Exchange): Promise<Reply> {
     return plainBytes(value, formats[part], `\`records.${index}.${part}\``)
   }
   const outgoing: Outgoing[] = []
-  for (const [at, { key, value, headers, partition, timestamp }] of records.entries()) {
+  for (const [index, { key, value, headers, partition, timestamp }] of records.entries()) {
     outgoing.push({
-      key: await bytesOf(key, 'key', at),
-      value: await bytesOf(value, 'value', at),
-      ...(headers !== undefined && { headers: headersOf(headers, at) }),
+      key: await bytesOf(key, 'key', index),
+      value: await bytesOf(value, 'value', index),
+      ...(headers !== undefined && { headers: headersOf(headers, index) }),
       ...(partition !== undefined && { partition }),
       ...(timestamp !== undefined && { timestamp }),
     })
-    exchange.memory.reserveRecord(outgoing[at]!)
+    exchange.memory.reserveRecord(outgoing[index]!)
   }
   const results = await produceRecords(exchange, outgoing)
   const failed = results.filter((result) => result instanceof GatewayError)

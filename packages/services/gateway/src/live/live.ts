@@ -73,7 +73,9 @@ export class FeedManager {
       return { name, id, offsets, epochs, snapshotEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
     })
     const listener = new Listener(caller, topics, isInSnapshot, options, this.#backlog)
-    for (const [at, { decrypts, ends }] of starts.entries()) topics[at]!.feed.join(listener, decrypts, ends.length)
+    for (const [index, { decrypts, ends }] of starts.entries()) {
+      topics[index]!.feed.join(listener, decrypts, ends.length)
+    }
     return listener
   }
 

@@ -47,9 +47,9 @@ export class Routes {
 function matches(filter: readonly string[], levels: readonly string[]): boolean {
   // In MQTT, wildcards do not match names such as `$SYS`.
   if (levels[0]!.startsWith('$') && filter[0] !== levels[0]) return false
-  for (const [at, requested] of filter.entries()) {
+  for (const [index, requested] of filter.entries()) {
     if (requested === '#') return true
-    if (at >= levels.length || (requested !== '+' && requested !== levels[at])) return false
+    if (index >= levels.length || (requested !== '+' && requested !== levels[index])) return false
   }
   return filter.length === levels.length
 }

@@ -273,7 +273,7 @@ async function fetchFrom(
     }
     const detached = detach(views.map(({ record }) => record))
     reserve(sizeOfRecords(detached))
-    for (const [at, record] of detached.entries()) records.push({ ...views[at]!, record })
+    for (const [index, record] of detached.entries()) records.push({ ...views[index]!, record })
   }
   const fetched = response.responses[0]?.partitions ?? []
   // The response stays in memory while the receive waits for CPU time.

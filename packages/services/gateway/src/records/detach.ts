@@ -19,7 +19,7 @@ export function detach(records: readonly ConsumerRecord[]): readonly ConsumerRec
     count(key)
     count(value)
     for (const name in headers) {
-      for (const one of [headers[name] ?? null].flat()) count(one)
+      for (const headerValue of [headers[name] ?? null].flat()) count(headerValue)
     }
   }
   const retainedBytes = [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)

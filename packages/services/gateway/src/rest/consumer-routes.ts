@@ -58,7 +58,7 @@ const seekTo = (to: 'earliest' | 'latest', end: string): InstanceRoute => ({
   summary: `Moves a consumer to the ${end} of partitions`,
   body: Partitions,
   handle: async (exchange, instance) => {
-    for (const one of await readPartitions(exchange)) instance.seek(one, to)
+    for (const target of await readPartitions(exchange)) instance.seek(target, to)
   },
 })
 
@@ -135,7 +135,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     summary: 'Seeks to the given offsets',
     body: Seek,
     handle: async (exchange, instance) => {
-      for (const one of (await exchange.json(Seek)).offsets) instance.seek(one, one.offset)
+      for (const target of (await exchange.json(Seek)).offsets) instance.seek(target, target.offset)
     },
   },
   seekTo('earliest', 'beginning'),

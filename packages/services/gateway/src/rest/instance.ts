@@ -210,10 +210,10 @@ export class Instance {
   /** The first `count` records have reached the caller. The others are read again. */
   settle(records: readonly ConsumerRecord[], count: number): void {
     const assigned = new Set(this.assignment.map(keyOf))
-    for (const [at, { topic, partition, offset }] of records.entries()) {
+    for (const [index, { topic, partition, offset }] of records.entries()) {
       const key = keyOf({ topic, partition })
       if (!assigned.has(key)) continue
-      if (at < count) {
+      if (index < count) {
         this.#delivered.set(key, { topic, partition, offset: offset + 1 })
       } else {
         assigned.delete(key)
@@ -230,8 +230,8 @@ export class Instance {
     if (this.#consumer === null) await this.caller.kafka.admin().groups.commit(this.#groupId, chosen)
     else await this.#consumer.commit(chosen)
     if (offsets === null) {
-      for (const one of chosen) {
-        if (this.#delivered.get(keyOf(one)) === one) this.#delivered.delete(keyOf(one))
+      for (const target of chosen) {
+        if (this.#delivered.get(keyOf(target)) === target) this.#delivered.delete(keyOf(target))
       }
     }
   }

@@ -71,12 +71,12 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     return format === 'string' ? plainBytes(value, format, name) : base64Bytes(value, name)
   }
   const records: Outgoing[] = []
-  for (const [at, record] of body.records.entries()) {
+  for (const [index, record] of body.records.entries()) {
     const partition = inPath ?? record.partition ?? null
-    const key = await bytesOf(record.key, 'key', at)
-    const value = await bytesOf(record.value, 'value', at)
+    const key = await bytesOf(record.key, 'key', index)
+    const value = await bytesOf(record.value, 'value', index)
     records.push(partition === null ? { key, value } : { key, value, partition })
-    exchange.memory.reserveRecord(records[at]!)
+    exchange.memory.reserveRecord(records[index]!)
   }
   const results = await produceRecords(exchange, records)
   const offsets = results.map((result) =>

@@ -143,9 +143,9 @@ async function send(
   const timestamp = body.timestamp == null ? clock.now() : Date.parse(body.timestamp)
   if (!(timestamp >= 0)) throw new GatewayError(400, '`timestamp` must not be before 1970')
   const headers: Record<string, (Buffer | null)[]> = Object.create(null) as never
-  for (const { name, value: one = null } of body.headers ?? []) {
+  for (const { name, value: headerValue = null } of body.headers ?? []) {
     headers[name] ??= []
-    headers[name].push(one === null ? null : base64Bytes(one, 'The value of a header'))
+    headers[name].push(headerValue === null ? null : base64Bytes(headerValue, 'The value of a header'))
   }
   const location = body.partition_id == null ? {} : { partition: body.partition_id }
   if (body.partition_id != null) await requirePartition(caller.kafka, topic, body.partition_id)

@@ -50,7 +50,7 @@ export const writeTools: readonly Tool[] = [
         key,
         value,
         schemaId,
-        headers: Object.entries(headers).map(([name, one]) => ({ name, value: one })),
+        headers: Object.entries(headers).map(([name, headerValue]) => ({ name, value: headerValue })),
       }
       const request = { path: { topic }, body, signal }
       const { partition, offset } = await console.call('writeRecords', request)

@@ -57,7 +57,9 @@ export class ContractBatch {
         lengths,
         maxMs,
       })
-      if (errors.length > 0) return errors.map(([at, why]) => ({ batchIndex: indexes[at]!, message: refusal(why) }))
+      if (errors.length > 0) {
+        return errors.map(([index, why]) => ({ batchIndex: indexes[index]!, message: refusal(why) }))
+      }
       if (!isComplete) return null
       maxMs -= spentMs
     }

@@ -26,9 +26,9 @@ export function contractsOf(versions: readonly Version[], schemas: Schemas, refu
     sortedJson(enabledRules(stored.ruleSet ?? undefined, 'migrationRules'))
   const latest = versions[0]!
   let alike = latest
-  for (const [at, own] of versions.entries()) {
+  for (const [index, own] of versions.entries()) {
     // Later versions inherit migration rules, so only new rules indicate a change of structure.
-    const after = at === 0 ? '[]' : migrationOf(versions[at - 1]!)
+    const after = index === 0 ? '[]' : migrationOf(versions[index - 1]!)
     if (after !== '[]' && after !== migrationOf(own)) alike = own
     const lastBeforeMigration = alike
     contracts.set(own, {

@@ -138,18 +138,18 @@ export class DataKeys {
   async mark(find: () => readonly Stored<Kek | Dek>[], requested: 'live' | 'deleted' | 'destroyed'): Promise<void> {
     await this.topic.change(async (append) => {
       const keys = find()
-      for (const one of keys) {
-        if (requested === 'destroyed' && !one.deleted) {
+      for (const key of keys) {
+        if (requested === 'destroyed' && !key.deleted) {
           throw new RegistryError(40471, 'The key must be soft-deleted before it is deleted permanently')
         }
         if (
           requested !== 'live' &&
-          'name' in one &&
-          this.deks({ kekName: one.name }, requested === 'destroyed').length > 0
+          'name' in key &&
+          this.deks({ kekName: key.name }, requested === 'destroyed').length > 0
         ) {
-          throw new RegistryError(42272, `The KEK '${one.name}' still has data keys`)
+          throw new RegistryError(42272, `The KEK '${key.name}' still has data keys`)
         }
-        if (requested === 'live' && !('name' in one)) this.kek(one.kekName, false)
+        if (requested === 'live' && !('name' in key)) this.kek(key.kekName, false)
       }
       await append(
         keys.flatMap((key) =>

@@ -110,7 +110,7 @@ export class PersonKeys {
     const old = this.find(name)
     this.#quota.charge({ principal: name.subject }, added.length - (old === undefined ? 0 : 1))
     if (old !== undefined) this.#byId.delete(old.keyId)
-    for (const one of added) this.#byId.set(one.keyId, one)
+    for (const key of added) this.#byId.set(key.keyId, key)
     const all = [...(this.#byPerson.get(name.person) ?? []).filter((key) => key !== old), ...added]
     if (all.length === 0) this.#byPerson.delete(name.person)
     else this.#byPerson.set(name.person, all)

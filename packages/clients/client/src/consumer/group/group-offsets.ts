@@ -81,8 +81,8 @@ function fetchError(response: OffsetFetchResponse): number {
   const { errorCode, topics } = groupOf(response)
   if (errorCode !== ErrorCode.NONE) return errorCode
   for (const { partitions } of topics) {
-    for (const one of partitions) {
-      if (one.errorCode !== ErrorCode.NONE) return one.errorCode
+    for (const entry of partitions) {
+      if (entry.errorCode !== ErrorCode.NONE) return entry.errorCode
     }
   }
   return ErrorCode.NONE

@@ -58,8 +58,8 @@ export async function alterConfigs(
   const altered = await Promise.all(
     resources.map(async ({ type, name, configEntries }) => {
       const configs = configEntries.map((entry) => ({ name: entry.name, value: entry.value, unknownTags: null }))
-      const one = { resourceType: type, resourceName: name, configs, unknownTags: null }
-      const body = AlterConfigsRequestType.create({ resources: [one], validateOnly })
+      const resource = { resourceType: type, resourceName: name, configs, unknownTags: null }
+      const body = AlterConfigsRequestType.create({ resources: [resource], validateOnly })
       const { responses } = await engine.call(AlterConfigsRequestType, body, destinationOf(type, name, controller))
       return responses.map(({ errorCode, errorMessage, resourceType, resourceName }) => {
         if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, errorMessage, { request: 'AlterConfigs' })

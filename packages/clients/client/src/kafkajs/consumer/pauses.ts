@@ -35,8 +35,8 @@ export class Pauses {
   /** Returns the paused partitions in `assignment`. */
   among(assignment: readonly TopicPartition[]): TopicPartitions[] {
     const topics = new Map<string, number[]>()
-    for (const one of assignment) {
-      if (this.has(one)) addToGroup(topics, one.topic, one.partition)
+    for (const assigned of assignment) {
+      if (this.has(assigned)) addToGroup(topics, assigned.topic, assigned.partition)
     }
     return Array.from(topics, ([topic, partitions]) => ({ topic, partitions: partitions.sort((a, b) => a - b) }))
   }

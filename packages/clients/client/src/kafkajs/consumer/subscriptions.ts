@@ -13,12 +13,12 @@ export class Subscriptions {
     } = subscription as Partial<ConsumerSubscribeTopic & ConsumerSubscribeTopics>
     if (!topic && !topics) throw new KafkaJSNonRetriableError('Missing required argument "topics"')
     if (topics && !Array.isArray(topics)) throw new KafkaJSNonRetriableError('Argument "topics" must be an array')
-    for (const one of topics ?? [topic!]) {
-      if (typeof one !== 'string' && !(one instanceof RegExp)) {
-        const message = `Invalid topic ${String(one)} (${typeof one}), the topic name has to be a String or a RegExp`
+    for (const subscription of topics ?? [topic!]) {
+      if (typeof subscription !== 'string' && !(subscription instanceof RegExp)) {
+        const message = `Invalid topic ${String(subscription)} (${typeof subscription}), the topic name has to be a String or a RegExp`
         throw new KafkaJSNonRetriableError(message)
       }
-      this.#all.push({ topic: one, fromBeginning })
+      this.#all.push({ topic: subscription, fromBeginning })
     }
   }
 

@@ -57,13 +57,13 @@ export class ChangeStream {
   #records(batch: readonly StreamItem[]): Records {
     const all: (SourceRecord | SourceProgress)[] = []
     let group: (SourceRecord | SourceProgress)[] = []
-    for (const [at, one] of batch.entries()) {
-      if ('change' in one) group = group.concat(this.#snapshots.observe(one))
-      else group.push(one)
-      if (batch[at + 1]?.offset === one.offset) continue
+    for (const [index, entry] of batch.entries()) {
+      if ('change' in entry) group = group.concat(this.#snapshots.observe(entry))
+      else group.push(entry)
+      if (batch[index + 1]?.offset === entry.offset) continue
       const last = group.pop() ?? { source: this.#source }
       for (const record of group) all.push({ ...record, offset: this.#offset })
-      all.push({ ...last, offset: this.#moveTo(one.offset) })
+      all.push({ ...last, offset: this.#moveTo(entry.offset) })
       group = []
     }
     return all

@@ -175,10 +175,10 @@ export class CapturedTable {
     })
     const deletion = (headers?: Fields): SourceRecord[] => {
       if (!isSent('d')) return []
-      const one = record('d', this.#oldKey(before!), { before: this.#valueReader.read(before!) }, headers)
-      if (!config['tombstones.on.delete']) return [one]
-      const { value: _value, valueSchema: _schema, ...rest } = one
-      return [one, { ...rest, value: null }]
+      const deletion = record('d', this.#oldKey(before!), { before: this.#valueReader.read(before!) }, headers)
+      if (!config['tombstones.on.delete']) return [deletion]
+      const { value: _value, valueSchema: _schema, ...rest } = deletion
+      return [deletion, { ...rest, value: null }]
     }
     if (op === 't') return isSent(op) ? [record(op, null, {})] : []
     if (after === null) return deletion()

@@ -119,10 +119,10 @@ export class BulkWriter {
     if (operations.length === 0) return []
     const body = operations.map(linesOf).join('')
     const results = await this.#client.request('POST', '/_bulk', body, (response) => resultsOf(operations, response))
-    for (const [at, result] of results.entries()) checkResult(operations[at]!, result)
+    for (const [index, result] of results.entries()) checkResult(operations[index]!, result)
     const conflicts = new Map<string, Conflict[]>()
-    for (const [at, { _index: index, status, error }] of results.entries()) {
-      const operation = operations[at]!
+    for (const [position, { _index: index, status, error }] of results.entries()) {
+      const operation = operations[position]!
       const key = `${operation.target._index}/${operation.target._id}`
       if (error === undefined) conflicts.delete(key)
       else if (status !== CONFLICT) await this.#context.onMalformed(operation.record, error)

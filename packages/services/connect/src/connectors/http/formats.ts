@@ -30,7 +30,9 @@ export const formats: Readonly<Record<string, Format>> = {
   },
   lambda: (records, config) => {
     const lists: Record<string, object[]> = {}
-    for (const one of records) (lists[`${one.topic}-${one.partition}`] ??= []).push(lambdaRecord(one, config))
+    for (const record of records) {
+      ;(lists[`${record.topic}-${record.partition}`] ??= []).push(lambdaRecord(record, config))
+    }
     const event = { eventSource: 'SelfManagedKafka', bootstrapServers: '', records: lists }
     return { headers: { 'content-type': 'application/json' }, body: JSON.stringify(event) }
   },

@@ -121,7 +121,8 @@ export class SchemaDraft {
   #widenFields(before: readonly Column[], { schema, value }: Sample, depth: number): readonly Column[] {
     const keyOf = (name: string): string => (this.#options.ignoresCase ? name.toLowerCase() : name)
     const samples: readonly (Sample & { name: string })[] =
-      schema?.fields ?? Object.entries(value as object).map(([name, one]) => ({ name, schema, value: one as unknown }))
+      schema?.fields ??
+      Object.entries(value as object).map(([name, item]) => ({ name, schema, value: item as unknown }))
     const columns = new Map(before.map((column) => [keyOf(column.name), column]))
     const missing = new Map(columns)
     for (const sample of samples) {

@@ -103,11 +103,11 @@ async function metricsOf(table: Table, leaves: readonly Leaf[], rows: readonly F
   }
   const { properties } = table
   const inferred = numberProperty(table, 'write.metadata.metrics.max-inferred-column-defaults', 100)
-  for (const [at, { id: key, type, path }] of leaves.entries()) {
+  for (const [index, { id: key, type, path }] of leaves.entries()) {
     const mode = (
       properties[`write.metadata.metrics.column.${path.join('.')}`] ??
       properties['write.metadata.metrics.default'] ??
-      (at < inferred ? 'truncate(16)' : 'none')
+      (index < inferred ? 'truncate(16)' : 'none')
     ).toLowerCase()
     const [isKnown, length = 2 ** 30] = /^(?:none|counts|full|truncate\(([1-9]\d*)\))$/.exec(mode) ?? []
     if (isKnown === undefined) throw new ConfigError(`${table.name} has the unknown metrics mode ${mode}`)

@@ -51,9 +51,9 @@ export function rowReader(
     if (type.type === 'map') {
       return (value, schema) =>
         isFields(value) || value instanceof Map
-          ? entriesOf(value).map(([key, one]) => ({
+          ? entriesOf(value).map(([key, item]) => ({
               key: converters[0]!(key, schema?.keys),
-              value: converters[1]!(one, schema?.values),
+              value: converters[1]!(item, schema?.values),
             }))
           : undefined
     }
@@ -66,11 +66,11 @@ export function rowReader(
         if (at !== undefined && (value[field.name] ?? null) !== null) schemas[at] = field.schema
       }
       const given: unknown[] = []
-      for (const [name, one] of Object.entries(value)) {
-        if ((one ?? null) === null) continue
+      for (const [name, item] of Object.entries(value)) {
+        if ((item ?? null) === null) continue
         const at = columnIndexes.get(keyOf(name))
         if (at === undefined) onUnknown(below + name)
-        else if (given[at] === undefined) given[at] = one
+        else if (given[at] === undefined) given[at] = item
         else throw new DataError(`two fields map to the column ${below}${columns[at]!.name}`)
       }
       return Object.fromEntries(

@@ -117,18 +117,18 @@ function retainedSnapshots(table: Table, nowMs: number): ReadonlySet<Long> {
   const byId = new Map(table.snapshots.map((snapshot) => [snapshot['snapshot-id'], snapshot]))
   const isYoung = (snapshot: Snapshot, maxAgeMs: Long): boolean => nowMs - snapshot['timestamp-ms'] <= maxAgeMs
   const retained = new Set<Long>()
-  for (const one of table.snapshots) {
-    if (isYoung(one, maxSnapshotAgeMs(table))) retained.add(one['snapshot-id'])
+  for (const snapshot of table.snapshots) {
+    if (isYoung(snapshot, maxSnapshotAgeMs(table))) retained.add(snapshot['snapshot-id'])
   }
   for (const ref of Object.values(table.refs)) {
     retained.add(ref['snapshot-id'])
     if (ref.type !== 'branch') continue
     const least = ref['min-snapshots-to-keep'] ?? numberProperty(table, 'history.expire.min-snapshots-to-keep', 1)
-    let one = byId.get(ref['snapshot-id'])
-    for (let count = 0; one !== undefined && count < byId.size; count++) {
-      if (count >= least && !isYoung(one, ref['max-snapshot-age-ms'] ?? maxSnapshotAgeMs(table))) break
-      retained.add(one['snapshot-id'])
-      one = byId.get(one['parent-snapshot-id'] ?? -1)
+    let snapshot = byId.get(ref['snapshot-id'])
+    for (let count = 0; snapshot !== undefined && count < byId.size; count++) {
+      if (count >= least && !isYoung(snapshot, ref['max-snapshot-age-ms'] ?? maxSnapshotAgeMs(table))) break
+      retained.add(snapshot['snapshot-id'])
+      snapshot = byId.get(snapshot['parent-snapshot-id'] ?? -1)
     }
   }
   return retained

@@ -101,7 +101,7 @@ function pickKeyCells(cells: readonly Cell[], { names, prefix }: KeyRule, part: 
 export function cellsOf(value: unknown, schema: Schema | null, part: string, usesDefaults: boolean): Cell[] {
   const fields = fieldsOf(value, `a row of a table: ${part}`)
   if (schema?.fields === undefined) {
-    return Object.entries(fields).map(([column, one]) => ({ column, value: one, schema: null }))
+    return Object.entries(fields).map(([column, item]) => ({ column, value: item, schema: null }))
   }
   return schema.fields.map((field) => ({
     column: field.name,

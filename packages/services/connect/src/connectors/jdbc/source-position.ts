@@ -61,9 +61,9 @@ export class Position {
   after(columns: readonly Column[], row: readonly unknown[]): Fields {
     const { id, times } = this.#offsetColumns
     const valueOf = ({ name }: Column): unknown => {
-      const at = columns.findIndex((column) => column.name === name)
-      if (at < 0) throw new ConfigError(`column ${name} does not exist`)
-      return row[at]
+      const index = columns.findIndex((column) => column.name === name)
+      if (index < 0) throw new ConfigError(`column ${name} does not exist`)
+      return row[index]
     }
     if (id !== null) this.#lastId = String(valueOf(id) as string | bigint)
     const counted = id === null ? {} : { incrementing: numberOf(this.#lastId) }

@@ -22,7 +22,7 @@ export const jdbcSource: Connector = sourceConnector({
   validate: validateSourceConfig,
   taskConfigs: ({ 'table.whitelist': tables }, maxTasks) => {
     const groups: string[][] = Array.from({ length: Math.max(1, Math.min(maxTasks, tables.length)) }, () => [])
-    for (const [at, table] of tables.entries()) groups[at % groups.length]!.push(table)
+    for (const [index, table] of tables.entries()) groups[index % groups.length]!.push(table)
     return groups.map((group) => ({ 'table.whitelist': group.join(',') }))
   },
   async *read(context) {

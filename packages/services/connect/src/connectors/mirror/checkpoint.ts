@@ -110,8 +110,8 @@ class GroupOffsetTranslator {
     const reader = new TopicReader(engine, {
       topic: checkpointsTopic(config),
       apply: (record) => {
-        const one = readCheckpoint(record)
-        if (one !== null) this.#latestCheckpoints.get(one.group)?.set(keyOf(one), one)
+        const checkpoint = readCheckpoint(record)
+        if (checkpoint !== null) this.#latestCheckpoints.get(checkpoint.group)?.set(keyOf(checkpoint), checkpoint)
       },
     })
     await reader.catchUp({ signal })
@@ -128,9 +128,9 @@ class GroupOffsetTranslator {
     await this.#forEachGroup('source', async (group, last) => {
       for (const { offset: upstream, ...from } of await groups.committed(group, this.#clusters.call)) {
         if (!isIncluded(from.topic) || this.#syncs.copiedTo(from) === null) continue
-        const one = { ...from, group, topic: remoteName(config, from.topic), upstream }
+        const checkpoint = { ...from, group, topic: remoteName(config, from.topic), upstream }
         const downstream = this.#syncs.translate(from, upstream)
-        const old = last.get(keyOf(one))
+        const old = last.get(keyOf(checkpoint))
         if (downstream === null) {
           if (old?.upstream !== upstream) this.#warn(group, 'source', 'an offset is older than all offset syncs')
           continue
@@ -138,8 +138,8 @@ class GroupOffsetTranslator {
         // Once offset syncs are compacted, a translated offset can regress although the group has not.
         const isBetter = old === undefined || upstream < old.upstream || downstream > old.downstream
         if (!isBetter && (downstream < old.downstream || upstream === old.upstream)) continue
-        changed.push({ ...one, downstream })
-        last.set(keyOf(one), changed.at(-1)!)
+        changed.push({ ...checkpoint, downstream })
+        last.set(keyOf(checkpoint), changed.at(-1)!)
       }
     })
     return changed

@@ -72,7 +72,7 @@ export class OffsetSyncWriter {
     this.#timer?.cancel()
     this.#timer = null
     const behind = [...this.#currentRuns.values()].filter(({ run, written }) => run.count > written)
-    for (const one of behind) one.written = one.run.count
+    for (const state of behind) state.written = state.run.count
     if (behind.length > 0) this.#write(behind.map(({ run }) => run))
   }
 }

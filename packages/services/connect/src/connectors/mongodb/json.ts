@@ -20,7 +20,7 @@ export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): st
   }
   const fields = isBsonType ? driver.BSON.EJSON.serialize(value, { relaxed: false }) : value
   return `{${entriesOf(fields)
-    .map(([name, one]) => `${JSON.stringify(name)}: ${inner(one)}`)
+    .map(([name, item]) => `${JSON.stringify(name)}: ${inner(item)}`)
     .join(', ')}}`
 }
 

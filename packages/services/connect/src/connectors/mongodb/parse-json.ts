@@ -36,7 +36,7 @@ export function parseDocuments(driver: Driver, text: string): unknown {
 function revive(driver: Driver, json: unknown): unknown {
   if (Array.isArray(json)) return json.map((item) => revive(driver, item))
   if (!isFields(json) || json instanceof driver.BSON.BSONValue) return json
-  const fields = new Map(Object.entries(json).map(([name, one]) => [name.slice(1), revive(driver, one)]))
+  const fields = new Map(Object.entries(json).map(([name, item]) => [name.slice(1), revive(driver, item)]))
   const [first = ''] = fields.keys()
   if (!first.startsWith('$')) return fields
   const value = typedValue(driver, fields)

@@ -196,7 +196,7 @@ function bsonOf(driver: Driver, value: unknown, schema: Schema | undefined): unk
       schema.fields.map(({ name, schema: inner }) => [name, bsonOf(driver, valueOf(value, name, inner, false), inner)]),
     )
   }
-  return new Map(entriesOf(value).map(([name, one]) => [String(name), bsonOf(driver, one, schema?.values)]))
+  return new Map(entriesOf(value).map(([name, item]) => [String(name), bsonOf(driver, item, schema?.values)]))
 }
 
 function numberOf(

@@ -90,10 +90,10 @@ export const redisSink: Connector = sinkConnector({
           }
         }
         const responses = await redis.transact(planned.map(({ command }) => command))
-        for (const [at, response] of responses.entries()) {
+        for (const [index, response] of responses.entries()) {
           if (!isReplyError(response)) continue
           if (!hasErrorCode(response, RECORD_ERRORS)) throw response
-          await reject(planned[at]!.record, response)
+          await reject(planned[index]!.record, response)
         }
       }),
       close: () => redis.close(),
@@ -156,9 +156,9 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
 
 /** Fields without a value are omitted, because Redis has no null. */
 function pairsOf({ value, valueSchema }: SinkRecord): (string | Uint8Array)[] {
-  const fields = Object.entries(fieldsOf(value, 'Redis')).filter(([, one]) => (one ?? null) !== null)
-  return fields.flatMap(([name, one]) => {
+  const fields = Object.entries(fieldsOf(value, 'Redis')).filter(([, item]) => (item ?? null) !== null)
+  return fields.flatMap(([name, item]) => {
     const schema = valueSchema?.fields?.find((field) => field.name === name)?.schema ?? valueSchema?.values ?? null
-    return [name, one instanceof Uint8Array ? one : textOf(schema, one)]
+    return [name, item instanceof Uint8Array ? item : textOf(schema, item)]
   })
 }

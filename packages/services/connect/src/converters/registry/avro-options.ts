@@ -20,7 +20,7 @@ export function withFullNames(schema: Schema): Typed {
     return orNull({ ...schema, values: values.schema }, (map) =>
       mapOf(
         schema.keys!,
-        entriesOf(map).map(([key, one]) => [key, values.read(one)]),
+        entriesOf(map).map(([key, item]) => [key, values.read(item)]),
       ),
     )
   }

@@ -38,9 +38,9 @@ function dataOf(json: unknown, name: string, config: OutboxConfig): Data | null 
   if (typeof json !== 'object') return typed(typeof json as 'string' | 'boolean', json)
   if (json instanceof NumberLiteral) return numberOf(json.text)
   if (Array.isArray(json)) return arrayOf(json, name, config)
-  const parts = Object.entries(json).flatMap(([key, one]) => {
+  const parts = Object.entries(json).flatMap(([key, item]) => {
     const field = fieldName(key, config['field.name.adjustment.mode'])
-    const data = dataOf(one, name === '' ? field : `${name}.${field}`, config)
+    const data = dataOf(item, name === '' ? field : `${name}.${field}`, config)
     return data === null ? [] : [{ name: field, schema: data.schema!, value: data.value }]
   })
   const value = Object.fromEntries(parts.map((part) => [part.name, part.value]))

@@ -52,7 +52,7 @@ export function onResourceTypeChange({
   readonly currentTarget: HTMLSelectElement
 }): void {
   const operation = query('operation')
-  const isKept = OPERATIONS[value]!.some(([one]) => one === operation)
+  const isKept = OPERATIONS[value]!.some(([candidate]) => candidate === operation)
   navigate(withQuery({ resource: value, operation: isKept ? operation : '' }), true)
 }
 
@@ -62,7 +62,7 @@ export function user({ principal }: Pick<AclRow, 'principal'>): string {
 
 /** `may read` */
 export function describePermission({ permission, operation, resource }: AclRow): string {
-  const words = OPERATIONS[resource]?.find(([one]) => one === operation)?.[1] ?? operation
+  const words = OPERATIONS[resource]?.find(([candidate]) => candidate === operation)?.[1] ?? operation
   return `${permission === 'allow' ? 'may' : 'may not'} ${words}`
 }
 

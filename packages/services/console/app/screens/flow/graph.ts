@@ -122,7 +122,7 @@ function reachableFrom(keys: readonly string[], next: ReadonlyMap<string, readon
 function interleave(lists: readonly (readonly string[])[]): string[] {
   const byPosition: string[][] = []
   for (const list of lists) {
-    for (const [at, key] of list.entries()) (byPosition[at] ??= []).push(key)
+    for (const [index, key] of list.entries()) (byPosition[index] ??= []).push(key)
   }
   return byPosition.flat()
 }

@@ -62,9 +62,9 @@ export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number,
       add(null, first.column + 1 + index),
     )
     const path = [first, ...lanes, last]
-    for (const [at, slot] of path.slice(1).entries()) {
-      slot.left.push(path[at]!)
-      path[at]!.right.push(slot)
+    for (const [index, slot] of path.slice(1).entries()) {
+      slot.left.push(path[index]!)
+      path[index]!.right.push(slot)
     }
     return path
   })
@@ -130,9 +130,9 @@ function columnsOf({ nodes, edges }: Graph): ReadonlyMap<string, number> {
   for (const { key } of nodes) visit(key)
   // Topics without a known producer share a column with the other topics.
   const columns = new Map(nodes.map(({ key, kind }) => [key, ['topic', 'group'].indexOf(kind) + 1]))
-  for (const [at, key] of order.entries()) {
+  for (const [index, key] of order.entries()) {
     for (const { to } of targets.get(key) ?? []) {
-      if (order.indexOf(to) > at) columns.set(to, Math.max(columns.get(to)!, columns.get(key)! + 1))
+      if (order.indexOf(to) > index) columns.set(to, Math.max(columns.get(to)!, columns.get(key)! + 1))
     }
   }
   const used = [...new Set(columns.values())].sort((a, b) => a - b)

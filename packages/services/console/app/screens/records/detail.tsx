@@ -51,9 +51,9 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
     linkOf(position)?.scrollIntoView({ block: 'nearest' })
     return () => restoreFocus(() => linkOf(position))
   }, [])
-  const at = records.findIndex((record) => recordPosition(record) === position)
+  const index = records.findIndex((record) => recordPosition(record) === position)
   const neighbour = (step: number): string | undefined => {
-    const next = at < 0 ? undefined : records[at + step]
+    const next = index < 0 ? undefined : records[index + step]
     return next === undefined ? undefined : withQuery({ record: recordPosition(next) })
   }
   return (

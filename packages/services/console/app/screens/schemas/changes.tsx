@@ -77,8 +77,8 @@ function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
     if (skipped > 0) shown.push(<span class="gap">{plural(skipped, 'unchanged line')}</span>)
     skipped = 0
   }
-  for (const [at, { change, text }] of lines.entries()) {
-    if (lines.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).some(isChanged)) {
+  for (const [index, { change, text }] of lines.entries()) {
+    if (lines.slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1).some(isChanged)) {
       endGap()
       const Line = ({ same: 'span', removed: 'del', added: 'ins' } as const)[change]
       shown.push(

@@ -128,7 +128,7 @@ export class MySqlCatalog {
         const changes = body?.kind === 'statement' ? scratch.apply(statementOf(body, this.server)) : []
         for (const { type, name, oldName = name } of changes) {
           if (type !== 'TRUNCATE') {
-            for (const one of [name, oldName]) changed.set(scratch.keyOf(one), one)
+            for (const tableName of [name, oldName]) changed.set(scratch.keyOf(tableName), tableName)
           }
         }
       }

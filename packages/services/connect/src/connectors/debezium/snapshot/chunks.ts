@@ -56,9 +56,9 @@ export class ChunkReader {
     this.#keyColumns = identity
     this.#filter = filter === '' ? 'true' : `(${filter})`
     this.#sortColumns = [...new Set([...own, ...identity])].map((key) => {
-      const at = table.columns.findIndex(({ name }) => name === key)
-      if (at < 0) throw new ConfigError(`the table has no column ${key}`)
-      return at
+      const index = table.columns.findIndex(({ name }) => name === key)
+      if (index < 0) throw new ConfigError(`the table has no column ${key}`)
+      return index
     })
   }
 

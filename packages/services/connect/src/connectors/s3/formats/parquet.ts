@@ -114,8 +114,8 @@ function columnValue(schema: Schema, given: unknown, path: string): unknown {
     case 'struct': {
       const fields = fieldsOf(value, path)
       const values = schema.fields!.map((field) => {
-        const one = valueOf(fields, field.name, undefined, false)
-        return [field.name, columnValue(field.schema, one, `${path}.${field.name}`)]
+        const item = valueOf(fields, field.name, undefined, false)
+        return [field.name, columnValue(field.schema, item, `${path}.${field.name}`)]
       })
       return Object.fromEntries(values)
     }
@@ -125,9 +125,9 @@ function columnValue(schema: Schema, given: unknown, path: string): unknown {
     case 'map': {
       const entries =
         value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, path))
-      return entries.map(([key, one]) => ({
+      return entries.map(([key, item]) => ({
         key: columnValue(schema.keys!, key, path),
-        value: columnValue(schema.values!, one, path),
+        value: columnValue(schema.values!, item, path),
       }))
     }
     case 'bytes':

@@ -192,7 +192,7 @@ function readDecimal(precision: number, scale: number, cursor: BinlogCursor): st
   const isNegative = bytes[0]! < 0x80
   bytes[0]! ^= 0x80
   if (isNegative) {
-    for (const [at, byte] of bytes.entries()) bytes[at] = byte ^ 0xff
+    for (const [index, byte] of bytes.entries()) bytes[index] = byte ^ 0xff
   }
   let at = 0
   const digits = groups.map((count) => {

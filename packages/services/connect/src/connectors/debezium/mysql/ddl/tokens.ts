@@ -87,8 +87,8 @@ export class Tokens {
       } else if (symbol === ',') {
         open.at(-1)!.push([])
       } else if (symbol !== ';') {
-        const one: Token = symbol === ')' && open.length > 1 ? { kind: 'group', text: '', items: open.pop()! } : token
-        open.at(-1)!.at(-1)!.push(one)
+        const next: Token = symbol === ')' && open.length > 1 ? { kind: 'group', text: '', items: open.pop()! } : token
+        open.at(-1)!.at(-1)!.push(next)
       }
     }
     return open[0]!.map((part) => new Tokens(part))
