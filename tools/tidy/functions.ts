@@ -1,24 +1,31 @@
-/** Functions of more than 70 lines are an error. */
+/** Rules that need a syntax tree: the length of functions, the names of parameters, and braces around nested bodies. */
 import { parseSync } from 'oxc-parser'
-import { type Finding, lineOf, type SourceFile } from './files.ts'
+import { type Finding, isTest, lineOf, type SourceFile } from './files.ts'
 
 const LIMIT = 70
+const VAGUE_PARAMETERS = ['one', 'at']
+const FUNCTION = /^(FunctionDeclaration|FunctionExpression|ArrowFunctionExpression)$/
+const CONTROL_STATEMENT = /^(If|For|ForIn|ForOf|While|DoWhile)Statement$/
 
 export function functions(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = []
   for (const file of files) {
     if (!/\.tsx?$/.test(file.path) || /\/generated\/|\.test\.tsx?$/.test(file.path)) continue
     const { program } = parseSync(file.path, file.text)
+    const isProduction = file.path.startsWith('packages/') && !isTest(file.path)
     walk(program, (node) => {
-      if (!/^(FunctionDeclaration|FunctionExpression|ArrowFunctionExpression)$/.test(node.type)) return
-      const lines = lineOf(file.text, node.end) - lineOf(file.text, node.start) + 1
-      if (lines <= LIMIT) return
-      const line = lineOf(file.text, node.start)
-      findings.push({
-        path: file.path,
-        line,
-        message: `the function has ${lines} lines, but the limit is ${LIMIT}: split it`,
-      })
+      const report = (message: string): void => {
+        findings.push({ path: file.path, line: lineOf(file.text, node.start), message })
+      }
+      if (CONTROL_STATEMENT.test(node.type) && CONTROL_STATEMENT.test((node.consequent ?? node.body)!.type)) {
+        report('a nested `if` or loop must be enclosed in braces')
+      }
+      if (!FUNCTION.test(node.type)) return
+      const lines = file.text.slice(node.start, node.end).split('\n').length
+      if (lines > LIMIT) report(`the function has ${lines} lines, but the limit is ${LIMIT}: split it`)
+      for (const { name = '' } of isProduction ? node.params! : []) {
+        if (VAGUE_PARAMETERS.includes(name)) report(`name the parameter \`${name}\` for what it holds`)
+      }
     })
   }
   return findings
@@ -28,6 +35,10 @@ interface Node {
   readonly type: string
   readonly start: number
   readonly end: number
+  readonly name?: string
+  readonly params?: readonly Node[]
+  readonly consequent?: Node
+  readonly body?: Node
 }
 
 function walk(value: unknown, visit: (node: Node) => void): void {

@@ -121,6 +121,14 @@ describe('banned', () => {
 })
 
 describe('functions', () => {
+  it.for([
+    ['items.map((one, at) => one + at)', 2],
+    ['items.map((item, index) => item + index)', 0],
+    ['for (const item of items) if (item) use(item)', 1],
+    ['if (a) use(a)\nelse if (b) use(b)', 0],
+  ] as const)('checks the parameters and braces of %s', ([code, count]) => {
+    expect(functions([file('packages/cluster/log/src/a.ts', code)])).toHaveLength(count)
+  })
   it('accepts seventy lines and refuses more', () => {
     const body = (lines: number): string => `export function f(): void {\n${'  g()\n'.repeat(lines - 2)}}\n`
     expect(functions([file('packages/cluster/log/src/a.ts', body(70))])).toEqual([])

@@ -11,14 +11,14 @@ export interface ScriptBlock {
 
 export function blocksOf(text: string): ScriptBlock[] {
   const blocks = text.trimEnd().split('\n\n')
-  return blocks.flatMap((block, at): ScriptBlock[] => {
+  return blocks.flatMap((block, index): ScriptBlock[] => {
     const all = block.split('\n')
     const end = all.indexOf('----')
     const lines = end < 0 ? all : all.slice(0, end)
     const commands =
       end < 0 ? null : lines.filter((line) => !line.startsWith('#')).map((line) => line.replace(/\s+#.*$/, ''))
     const separator: ScriptBlock = { lines: [''], commands: null }
-    return [...(at === 0 ? [] : [separator]), { lines, commands }]
+    return [...(index === 0 ? [] : [separator]), { lines, commands }]
   })
 }
 

@@ -102,7 +102,7 @@ class Player {
       case 'list': {
         const filter = { stateFilters: [...words], producerIdFilters: [], durationFilter: -1, matches: () => true }
         const { transactionStates, unknownStateFilters } = await coordinator.list(filter)
-        const found = transactionStates.map((one) => `${one.transactionalId}:${one.transactionState}`)
+        const found = transactionStates.map((item) => `${item.transactionalId}:${item.transactionState}`)
         return [...found, ...unknownStateFilters.map((state) => `unknown:${state}`)].join(' ')
       }
       default:
