@@ -180,7 +180,7 @@ export function findRevoked(grants: readonly Grant[], acls: Acls): string | null
   const revoked = grants.find((grant) => isRevoked(grant, acls))
   if (revoked === undefined) return null
   const operation = revoked.operation.toUpperCase().replace('-', '_')
-  return `its author no longer has the permission ${operation} for the topic ${revoked.topic}. Grant it, or create the query again`
+  return `its author no longer has the permission ${operation} on the topic ${revoked.topic}. Grant it, or create the query again`
 }
 
 /** Follows the registry: READ or WRITE for a topic opens its subjects, and READ for `_schemas` opens all. */
