@@ -72,7 +72,7 @@ it.each([
   await new Promise<void>((resolve) => echo.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(echo.address() as AddressInfo).port}`
   const { serviceOptions, kafka } = await startCluster({ config: SECURED })
-  const registry = { url, authentication: { token: 'service' } }
+  const registry = { url: `${url},${url}`, authentication: { token: 'service' } }
   const pool = new ClientPool({ ...serviceOptions, clock: kafka.engine.world.clock, registry, shareRegistryLogin })
   onTestFinished(() => pool.close())
   const caller = await pool.acquire({ name: 'bob', password: 'secret' }, '')

@@ -1,4 +1,4 @@
-import { type Clock, CpuQuotas, type Timer } from '@ottla/base'
+import { type Clock, CpuQuotas, splitUrls, type Timer } from '@ottla/base'
 import { Kafka, type KafkaOptions, type RegistryOptions, type SaslOptions } from '@ottla/client'
 import type { AuditSink } from '@ottla/http'
 import {
@@ -219,7 +219,8 @@ export function registryForCallers(own: RegistryOptions): RegistryOptions {
 
 export function registryOptions(registry: string | RegistryOptions, credentials: Credentials | null): RegistryOptions {
   const own = typeof registry === 'string' ? { url: registry } : registry
-  if (credentials === null || own.authentication !== undefined || new URL(own.url).username !== '') return own
+  if (credentials === null || own.authentication !== undefined) return own
+  if (splitUrls(String(own.url)).some((url) => new URL(url).username !== '')) return own
   if ('bearer' in credentials) return { ...own, authentication: { token: credentials.bearer } }
   return { ...own, authentication: { username: credentials.name, password: credentials.password } }
 }

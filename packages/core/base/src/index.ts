@@ -153,7 +153,7 @@ export {
   zigzagEncode,
 } from './varint.ts'
 export { VERSION } from './version.ts'
-export { isLoopback, isSecureUrl, splitUrls } from './web-address.ts'
+export { isLoopback, isSecureUrl, splitUrls, withUrlCredentials } from './web-address.ts'
 export {
   formatKeyWindow,
   KEY_WINDOW_BYTES,

@@ -15,3 +15,11 @@ export function isLoopback(host: string): boolean {
 export function isSecureUrl({ protocol, hostname }: URL): boolean {
   return protocol === 'https:' || (protocol === 'http:' && isLoopback(hostname.replace(/^\[(.*)\]$/, '$1')))
 }
+
+/** Replaces the credentials in each URL of a comma-separated list. Throws TypeError for an invalid URL. */
+export function withUrlCredentials(list: string, username: string, password: string): string {
+  const credentials = { username: encodeURIComponent(username), password: encodeURIComponent(password) }
+  return splitUrls(list)
+    .map((url) => Object.assign(new URL(url), credentials).href)
+    .join()
+}

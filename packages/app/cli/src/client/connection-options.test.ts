@@ -188,3 +188,19 @@ it("credentials in the file's registry URL are separated from it, so connectors 
   const authentication = { username: 'a', password: 'b/' }
   expect(await namedRegistry({ config })).toMatchObject({ url: 'https://registry/api', authentication })
 })
+
+it('commands fail over between the configured registries, and send the credentials to no other', async () => {
+  const [configured, other] = [await startRecorder(), await startRecorder()]
+  writeConfig(`schema.registry.url=http://127.0.0.1:2,${configured.url}`, 'basic.auth.user.info=a:b')
+  await run('schema', 'ls', '--config', config)
+  expect(configured.seen).toEqual([`Basic ${btoa('a:b')}`])
+  await run('schema', 'ls', '--config', config, '--registry', `http://127.0.0.1:2/,${other.url}`)
+  expect(other.seen).toEqual([undefined])
+})
+
+it('separates the credentials from every registry URL, and requires them to be equal', async () => {
+  writeConfig('schema.registry.url=https://a:b@one/,https://a:b@two/')
+  expect(await namedRegistry({ config })).toMatchObject({ url: 'https://one/,https://two/' })
+  writeConfig('schema.registry.url=https://one/,https://a:b@two/')
+  await expect(namedRegistry({ config })).rejects.toThrow('must have the same credentials')
+})

@@ -82,10 +82,13 @@ it("does not lend the operator's login in schema.registry.url to single sign-on 
     'console.oidc.issuer=https://login.example.com',
     'console.oidc.client.id=console',
     'console.oidc.public.url=https://kafka.example.com',
-    'schema.registry.url=https://operator:secret@schemas.example.com/',
+    'schema.registry.url=https://operator:secret@a.example.com/,https://operator:secret@b.example.com/',
   ]
   const [cluster] = await selectClusters({ X }, { hasSingleSignOn: true })
-  expect(cluster!.services.registry).toEqual({ url: 'https://schemas.example.com/', isConfigured: true })
+  expect(cluster!.services.registry).toEqual({
+    url: 'https://a.example.com/,https://b.example.com/',
+    isConfigured: true,
+  })
 })
 
 it('does not expose a cluster without a login through the public URL of another', async () => {

@@ -48,7 +48,7 @@ export async function selectClusters(
       const oidc = hasSingleSignOn ? oidcSettingsOf(properties, CONSOLE_OIDC_PREFIX, ['user.claim']) : null
       // Single sign-on lends no credentials from the client properties.
       const clientUrl =
-        oidc === null ? registryUrlIn(properties) : registryUrlIn(properties)?.replace(/\/\/[^/]*@/, '//')
+        oidc === null ? registryUrlIn(properties) : registryUrlIn(properties)?.replaceAll(/\/\/[^/]*@/g, '//')
       const url = registries.get(name) ?? properties.get(CONSOLE_URLS.registry) ?? clientUrl
       // $OTTLA_REGISTRY applies only to a single cluster.
       const registry =

@@ -1,5 +1,5 @@
 /** Finds the Schema Registry of a command in `--registry`, the client properties and the environment. */
-import { type RegistryConnection, splitUrls } from '@ottla/base'
+import { type RegistryConnection, splitUrls, withUrlCredentials } from '@ottla/base'
 import type { RegistryOptions } from '@ottla/client'
 import { REGISTRY_PROPERTY, registryConnection, registryOptionsOf } from '@ottla/client/internal'
 import { defaultRegistry } from '@ottla/host/addresses'
@@ -12,35 +12,47 @@ type Options = Partial<ClusterOptions> & { readonly registry?: string | undefine
 
 /** Resolves to undefined if the user has named no registry. Throws CliError for invalid properties. */
 export async function namedRegistry(options: Options): Promise<RegistryOptions | undefined> {
-  const written = await unresolvedPropertiesOf(options)
-  const properties = await resolveOwnReferences(written)
-  const configured = registryUrlIn(properties)
-  const url = options.registry ?? serviceUrl(options, configured, 'OTTLA_REGISTRY')
+  const unresolvedProperties = await unresolvedPropertiesOf(options)
+  const properties = await resolveOwnReferences(unresolvedProperties)
+  const configuredUrl = registryUrlIn(properties)
+  const url = options.registry ?? serviceUrl(options, configuredUrl, 'OTTLA_REGISTRY')
   const hasSettings = [...properties.keys()].some((name) => REGISTRY_PROPERTY.test(name))
-  const intended = configured ?? options.registry
-  if (hasSettings && intended === undefined) {
+  const credentialScope = configuredUrl ?? options.registry
+  if (hasSettings && credentialScope === undefined) {
     warnOnce("the schema registry's properties are not applied without schema.registry.url or --registry")
   }
   if (url === undefined) return undefined
   // Credentials that were written for one registry are never sent to another.
-  if (intended === undefined || URL.parse(intended)?.origin !== URL.parse(url)?.origin) return { url }
-  const isFromProperties = options.registry === undefined && url === configured
+  if (credentialScope === undefined || !isAmong(url, credentialScope)) return { url }
+  const isFromProperties = options.registry === undefined && url === configuredUrl
   if (!hasSettings && !isFromProperties) return { url }
   const { sasl } = (await resolveCluster(options)).options
   try {
     const registry = await registryOptionsOf(new Map(properties).set('schema.registry.url', url), sasl)
     return registry !== undefined && isFromProperties ? withSeparateCredentials(registry) : registry
   } catch (error) {
-    throw new CliError(redactResolvedValues((error as Error).message, written, properties), { exitCode: 2 })
+    throw new CliError(redactResolvedValues((error as Error).message, unresolvedProperties, properties), {
+      exitCode: 2,
+    })
   }
+}
+
+/** Compares two comma-separated lists of URLs by their origins. */
+function isAmong(urls: string, allowedUrls: string): boolean {
+  const allowed = new Set(splitUrls(allowedUrls).map((url) => URL.parse(url)?.origin))
+  return splitUrls(urls).every((url) => allowed.has(URL.parse(url)?.origin))
 }
 
 /** Credentials that stay in a URL reach connector configs, and all callers of a service. */
 function withSeparateCredentials(registry: RegistryOptions): RegistryOptions {
-  const { username, password, origin, pathname } = new URL(registry.url)
+  const urls = splitUrls(String(registry.url)).map((url) => new URL(url))
+  const { username, password } = urls[0]!
+  if (urls.some((url) => url.username !== username || url.password !== password)) {
+    throw new CliError('all URLs in schema.registry.url must have the same credentials')
+  }
   if (username === '') return registry
   const authentication = { username: decodeURIComponent(username), password: decodeURIComponent(password) }
-  return { authentication, ...registry, url: origin + pathname }
+  return { authentication, ...registry, url: urls.map(({ origin, pathname }) => origin + pathname).join() }
 }
 
 export const SHARE_REGISTRY_LOGIN = [
@@ -64,7 +76,7 @@ export async function serviceRegistry(
 }
 
 export function registryUrlIn(properties: ReadonlyMap<string, string>): string | undefined {
-  return properties.get('schema.registry.url')?.split(',')[0]!.trim() || properties.get(CONSOLE_URLS.registry)
+  return properties.get('schema.registry.url')?.trim() || properties.get(CONSOLE_URLS.registry)
 }
 
 /** Connects to the named registry, or to the local default. */
@@ -86,8 +98,5 @@ export function urlWithCredentials({ url, authentication, tls }: RegistryOptions
     warnOnce('this command does not apply bearer.auth.*: set basic.auth.user.info for the schema registry instead')
     return String(url)
   }
-  const parsed = new URL(splitUrls(String(url))[0]!)
-  parsed.username = encodeURIComponent(authentication.username)
-  parsed.password = encodeURIComponent(authentication.password)
-  return parsed.href
+  return withUrlCredentials(String(url), authentication.username, authentication.password)
 }

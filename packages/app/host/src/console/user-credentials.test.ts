@@ -24,3 +24,12 @@ it('runs SQL as the user, even if the URL contains a login', () => {
     sql: { url: 'https://remote' },
   })
 })
+
+it("sends a user's credentials to a list of registries only if all of them use TLS", () => {
+  const bearer = { mechanism: 'oauthbearer', token: () => Promise.resolve({ value: 'token' }) } as const
+  const plain = { mechanism: 'plain', username: 'ann', password: 'secret' } as const
+  const registryFor = (url: string, sasl: typeof bearer | typeof plain): unknown =>
+    serviceAddresses({ registry: { url, isConfigured: true }, worker: null, sql: null }, sasl).registry
+  expect(registryFor('https://a/,http://b/', bearer)).toBe('https://a/,http://b/')
+  expect(registryFor('https://a:1,https://b:1', plain)).toBe('https://ann:secret@a:1/,https://ann:secret@b:1/')
+})

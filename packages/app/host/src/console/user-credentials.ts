@@ -1,5 +1,12 @@
 /** Decides which services receive the password or the access token of a console's user. */
-import { isSecureUrl, type OauthBearerOptions, type PlainOptions, type ScramOptions } from '@ottla/base'
+import {
+  isSecureUrl,
+  type OauthBearerOptions,
+  type PlainOptions,
+  type ScramOptions,
+  splitUrls,
+  withUrlCredentials,
+} from '@ottla/base'
 import type { ConsoleOptions, ServiceAddress } from '@ottla/console'
 
 export type UserSasl = PlainOptions | ScramOptions | OauthBearerOptions
@@ -38,10 +45,8 @@ export function serviceAddresses(
 
 /** Adds the user's credentials, unless the URL contains its own or they would cross the network without TLS. */
 function withCredentials(address: string, sasl: UserSasl): ServiceAddress {
-  const url = URL.parse(address)
-  if (url === null || url.username !== '' || !isSecureUrl(url)) return address
+  const urls = splitUrls(address).map((url) => URL.parse(url))
+  if (urls.some((url) => url === null || url.username !== '' || !isSecureUrl(url))) return address
   if (sasl.mechanism === 'oauthbearer') return { url: address, token: async () => (await sasl.token()).value }
-  url.username = encodeURIComponent(sasl.username)
-  url.password = encodeURIComponent(sasl.password)
-  return url.href
+  return withUrlCredentials(address, sasl.username, sasl.password)
 }

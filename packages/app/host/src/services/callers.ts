@@ -1,6 +1,6 @@
 /** Shared by the services that impersonate their callers: the gateway and the SQL server. */
 
-import { isLoopback } from '@ottla/base'
+import { isLoopback, splitUrls } from '@ottla/base'
 import type { KafkaOptions, RegistryOptions } from '@ottla/client'
 import { Authenticator } from '@ottla/http/auth'
 import { NodeClock } from '@ottla/io-node'
@@ -39,8 +39,9 @@ export function checkCallers(service: string, host: string, cluster: KafkaOption
 
 export function checkUrls(...addresses: readonly (string | RegistryOptions | undefined)[]): void {
   for (const address of addresses) {
-    const url = typeof address === 'object' ? String(address.url) : address
-    if (url === undefined || /^https?:$/.test(URL.parse(url)?.protocol ?? '')) continue
+    if (address === undefined) continue
+    const urls = typeof address === 'object' ? splitUrls(String(address.url)) : [address]
+    if (urls.every((url) => /^https?:$/.test(URL.parse(url)?.protocol ?? ''))) continue
     throw usageError('a URL must begin with http:// or https://')
   }
 }
