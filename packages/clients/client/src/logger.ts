@@ -25,7 +25,7 @@ export function isLevelLogger(value: unknown): boolean {
 /** Returns a logger that never throws, because the client logs in the middle of state changes. */
 export function loggerOf(given: Logger | LevelLogger | LogLevel | undefined): Logger {
   if (given === undefined || typeof given === 'string') return stderrLogger(given)
-  return guard(option.logger.accepts(given) ? (given as Logger) : adapt(given as CallableLogger, 'kafka'))
+  return guardLogger(option.logger.accepts(given) ? (given as Logger) : adaptLogger(given as CallableLogger, 'kafka'))
 }
 
 /** If the application's logger fails, the line goes to stderr. */
@@ -33,23 +33,23 @@ export function logSafely(write: () => unknown, message: string): void {
   notify(write, (error) => stderrLogger().log('error', 'the logger failed', { reason: error.message, message }))
 }
 
-function adapt(target: CallableLogger, name: string): Logger {
+function adaptLogger(target: CallableLogger, name: string): Logger {
   const enabled = (level: LogLevel): boolean => target.isLevelEnabled?.(level) ?? level !== 'debug'
   const write = (level: LogLevel, message: string, fields: Fields): unknown =>
     PINO_SERIALIZERS in target ? target[level](fields, message) : target[level](message, fields)
   return {
     enabled,
     log: (level, message, fields) => enabled(level) && write(level, message, { logger: name, ...fields }),
-    child: (child) => adapt(target, `${name}.${child}`),
+    child: (child) => adaptLogger(target, `${name}.${child}`),
   }
 }
 
-function guard(logger: Logger): Logger {
+function guardLogger(logger: Logger): Logger {
   return {
     ...(logger.levels && { levels: logger.levels }),
     enabled: (level) => orElse(() => logger.enabled(level), true),
     log: (...line) => logSafely(() => logger.log(...line), line[1]),
-    child: (name) => guard(orElse(() => logger.child(name) ?? logger, logger)),
+    child: (name) => guardLogger(orElse(() => logger.child(name) ?? logger, logger)),
   }
 }
 

@@ -23,20 +23,20 @@ export const NO_ENTRY: CatalogEntry = { owner: '', description: '', tags: [] }
 export function checkedEntry(given: { readonly [Part in keyof CatalogEntry]?: unknown }): CatalogEntry {
   const { owner = '', description = '', tags = [] } = given
   if (typeof owner !== 'string' || owner.length > MAX_OWNER_LENGTH || /\p{Cc}/u.test(owner)) {
-    refuse(`the owner must be one line with at most ${MAX_OWNER_LENGTH} characters`)
+    throwInvalid(`the owner must be one line with at most ${MAX_OWNER_LENGTH} characters`)
   }
   const text = typeof description === 'string' ? description.replaceAll('\r\n', '\n').trim() : null
   if (text === null || text.length > MAX_DESCRIPTION_LENGTH || /[^\P{Cc}\n\t]/u.test(text)) {
-    refuse(`the description must have at most ${MAX_DESCRIPTION_LENGTH} characters, and no control characters`)
+    throwInvalid(`the description must have at most ${MAX_DESCRIPTION_LENGTH} characters, and no control characters`)
   }
-  if (!Array.isArray(tags) || tags.length > MAX_TAGS) refuse(`the tags must be a list of at most ${MAX_TAGS}`)
+  if (!Array.isArray(tags) || tags.length > MAX_TAGS) throwInvalid(`the tags must be a list of at most ${MAX_TAGS}`)
   if (!tags.every((tag): tag is string => typeof tag === 'string' && TAG_PATTERN.test(tag))) {
-    refuse('a tag must consist of 1 to 60 letters, digits or the characters _.:/=-')
+    throwInvalid('a tag must consist of 1 to 60 letters, digits or the characters _.:/=-')
   }
   return { owner: owner.trim(), description: text, tags: [...new Set(tags)].sort() }
 }
 
-function refuse(message: string): never {
+function throwInvalid(message: string): never {
   throw new KafkaError('INVALID_REQUEST', message)
 }
 

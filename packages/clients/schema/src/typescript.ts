@@ -31,7 +31,7 @@ function interfaceText(name: string, doc: string | null, fields: readonly string
 }
 
 /** A name that is not an identifier needs quotes. */
-function property(name: string): string {
+function propertyKey(name: string): string {
   return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name)
 }
 
@@ -67,7 +67,7 @@ function avroTypes(root: Avro, name: string): string {
   }
   const branchText = (union: Union, branch: Avro): string => {
     const wrapper = wrapperOf(union, branch)
-    return wrapper === null ? text(branch) : `{ ${property(wrapper)}: ${text(branch)} }`
+    return wrapper === null ? text(branch) : `{ ${propertyKey(wrapper)}: ${text(branch)} }`
   }
   const definition = (type: NamedType): string => {
     const own = shortName(type.name)
@@ -124,7 +124,7 @@ function membersOf({ keywords, inner }: TypedView, text: (view: View) => string)
   const { properties, required, additionalProperties } = keywords
   const names = Array.isArray(required) ? (required as readonly string[]) : []
   const members = Object.entries(isObject(properties) ? properties : {}).map(
-    ([name, subschema]) => `${property(name)}${names.includes(name) ? '' : '?'}: ${text(inner(subschema))}`,
+    ([name, subschema]) => `${propertyKey(name)}${names.includes(name) ? '' : '?'}: ${text(inner(subschema))}`,
   )
   const hasOthers = members.length === 0 && additionalProperties !== false
   return hasOthers ? [`[name: string]: ${text(inner(additionalProperties ?? true))}`] : members

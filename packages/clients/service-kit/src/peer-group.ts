@@ -75,7 +75,7 @@ export class PeerGroup implements RebalanceHandler {
     const { memberId } = this
     // The first JoinGroup only gets a member id.
     if (memberId === '') return
-    await this.#peers?.attest(this.#protocols.map(({ metadata }) => statement('member', memberId, metadata)))
+    await this.#peers?.attest(this.#protocols.map(({ metadata }) => signedStatement('member', memberId, metadata)))
   }
 
   protocols(): Protocols {
@@ -85,21 +85,25 @@ export class PeerGroup implements RebalanceHandler {
   async assign(joined: JoinResult): ReturnType<RebalanceHandler['assign']> {
     if (this.#peers === null) return await this.#handler.assign(joined)
     const { members: all, generationId } = joined
-    const isPeer = await this.#peers.verify(all.map((member) => statement('member', member.memberId, member.metadata)))
+    const isPeer = await this.#peers.verify(
+      all.map((member) => signedStatement('member', member.memberId, member.metadata)),
+    )
     const nonPeer = all.find((_, index) => !isPeer[index])
     if (nonPeer !== undefined) {
       this.#warn('a group member is not an authenticated peer and will not be assigned work', nonPeer.memberId)
     }
     const assignments = await this.#handler.assign({ ...joined, members: all.filter((_, index) => isPeer[index]) })
     await this.#peers.attest(
-      assignments.map(({ memberId, assignment }) => statement(`assignment ${generationId}`, memberId, assignment)),
+      assignments.map(({ memberId, assignment }) =>
+        signedStatement(`assignment ${generationId}`, memberId, assignment),
+      ),
     )
     return assignments
   }
 
   async take(assignment: Buffer): Promise<boolean> {
     const { memberId, generationId, leaderId = '' } = this.#rebalancer.identity
-    const attested = await this.#peers?.verify([statement(`assignment ${generationId}`, memberId, assignment)])
+    const attested = await this.#peers?.verify([signedStatement(`assignment ${generationId}`, memberId, assignment)])
     if (attested?.[0] === false) {
       await this.lost()
       this.#warn('the assignment did not come from an authenticated peer; removing the group leader', leaderId)
@@ -147,6 +151,6 @@ export class PeerGroup implements RebalanceHandler {
 }
 
 /** A member id is never used again, so nobody can replay a statement in a later group. */
-function statement(kind: string, memberId: string, bytes: Uint8Array): string {
+function signedStatement(kind: string, memberId: string, bytes: Uint8Array): string {
   return JSON.stringify([kind, memberId, Buffer.from(bytes).toString('base64')])
 }

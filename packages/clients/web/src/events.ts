@@ -71,7 +71,7 @@ export async function* follow<R extends RecordPosition>(
         const value = data === undefined ? null : parse(data)
         if (event !== undefined) handleControlEvent(connection, event, value, options)
         const record = event === undefined ? (value as R | null) : null
-        if (record === null || !advance(offsets, record)) continue
+        if (record === null || !recordOffsetIfNew(offsets, record)) continue
         yield { ...record, cursor: cursor! }
         if (signal?.aborted as boolean) return
       }
@@ -91,7 +91,7 @@ function selectionQuery({ from, keys }: EventOptions): NonNullable<Call['query']
 }
 
 /** Records the partition's latest offset. Returns false for a duplicate. */
-function advance(offsets: number[], { partition, offset }: RecordPosition): boolean {
+function recordOffsetIfNew(offsets: number[], { partition, offset }: RecordPosition): boolean {
   if (offset <= (offsets[partition] ?? -1)) return false
   offsets[partition] = offset
   return true

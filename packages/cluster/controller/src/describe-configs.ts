@@ -157,11 +157,11 @@ function entriesOf(
     case ConfigResourceType.GROUP:
       return configs.describeGroup(overrides)
     default:
-      return loggers(node.logLevels!)
+      return loggerConfigs(node.logLevels!)
   }
 }
 
-function loggers(logLevels: LogLevels): ConfigEntry[] {
+function loggerConfigs(logLevels: LogLevels): ConfigEntry[] {
   const common = {
     source: ConfigSource.DYNAMIC_BROKER_LOGGER,
     sensitive: false,

@@ -24,16 +24,16 @@ export const REPLICATED_LOG_CONFORMANCE: readonly LogConformanceCase[] = [
   {
     name: 'listeners are notified of commits in order, never inside append, until they unsubscribe',
     needs: null,
-    run: listeners,
+    run: checkListeners,
   },
   { name: 'a listener may append', needs: null, run: appendFromListener },
-  { name: 'one append is one batch, with its offsets and its time', needs: null, run: batches },
+  { name: 'one append is one batch, with its offsets and its time', needs: null, run: checkBatches },
   { name: 'reading stops at what was committed at the call', needs: null, run: readCommitted },
   { name: 'reading begins at the offset asked for', needs: null, run: readFrom },
-  { name: 'reading may be given up halfway', needs: null, run: readHalf },
+  { name: 'reading may be given up halfway', needs: null, run: checkAbandonedRead },
   { name: 'appends of one turn are committed together or in order', needs: null, run: manyAppends },
   { name: 'a large append comes back whole', needs: null, run: largeAppend },
-  { name: 'what was committed is there when the log is opened again', needs: null, run: reopened },
+  { name: 'what was committed is there when the log is opened again', needs: null, run: checkReopen },
   { name: 'the end of the term is reported once, and the log rejects further appends', needs: null, run: termEnds },
   { name: 'a state machine whose term has ended serves no requests', needs: null, run: termEndsForShard },
   {
@@ -43,7 +43,7 @@ export const REPLICATED_LOG_CONFORMANCE: readonly LogConformanceCase[] = [
   },
   { name: 'a state machine whose term ends while it loads never serves', needs: null, run: termEndsWhileLoading },
   { name: 'a write that fails is reported once, and its records are gone', needs: 'failNextWrite', run: failedWrite },
-  { name: 'a crash preserves committed records, followed only by whole appends', needs: 'crash', run: crashed },
+  { name: 'a crash preserves committed records, followed only by whole appends', needs: 'crash', run: checkCrash },
   { name: 'crashes one after another lose nothing', needs: 'crash', run: crashedOften },
 ]
 
@@ -60,7 +60,7 @@ async function appendThenCommit<R>(open: () => Promise<LogUnderTest<R>>): Promis
   assertEqual(log.endOffset, base + 2, 'commits move no end')
 }
 
-async function listeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log, clock } = fixture
   const notifications: number[] = []
@@ -112,7 +112,7 @@ async function appendFromListener<R>(open: () => Promise<LogUnderTest<R>>): Prom
   assertEqual(await readRecordNumbers(fixture, base), [[0], [13], [12], [11]], 'records')
 }
 
-async function batches<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkBatches<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log } = fixture
   const base = log.endOffset
@@ -169,7 +169,7 @@ async function readFrom<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> 
   assertEqual(await readRecordNumbers(fixture, log.endOffset), [], 'records behind the end')
 }
 
-async function readHalf<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkAbandonedRead<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
@@ -209,7 +209,7 @@ async function largeAppend<R>(open: () => Promise<LogUnderTest<R>>): Promise<voi
   assertEqual(await readRecordNumbers(fixture, base), [expectedNumbers], 'records')
 }
 
-async function reopened<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkReopen<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   let fixture = await openSettled(open)
   const base = fixture.log.endOffset
   for (let round = 0; round < 3; round++) {
@@ -256,7 +256,7 @@ async function failedWrite<R>(open: () => Promise<LogUnderTest<R>>): Promise<voi
   if (found !== null) assertEqual(found, [[0]], 'records')
 }
 
-async function crashed<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkCrash<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const base = fixture.log.endOffset
   for (let n = 0; n < 4; n++) {

@@ -7,19 +7,19 @@ export interface ClockConformanceCase {
 }
 
 export const CLOCK_CONFORMANCE: readonly ClockConformanceCase[] = [
-  { name: 'a timer fires once, no earlier than its delay', run: fires },
+  { name: 'a timer fires once, no earlier than its delay', run: checkTimerFires },
   {
     name: 'timers fire in the order of their times; timers for the same time fire in the order in which they were set',
     run: inOrder,
   },
-  { name: 'a cancelled timer does not fire, and cancelling again is fine', run: cancelled },
-  { name: 'a timer set by a timer fires', run: nested },
-  { name: 'deferred work runs in order, after microtasks and before timers that are due later', run: deferred },
+  { name: 'a cancelled timer does not fire, and cancelling again is fine', run: checkCancellation },
+  { name: 'a timer set by a timer fires', run: checkNestedTimers },
+  { name: 'deferred work runs in order, after microtasks and before timers that are due later', run: checkDeferred },
   { name: 'deferred work may defer more', run: deferredNested },
-  { name: 'monotonic time does not go back', run: monotonic },
+  { name: 'monotonic time does not go back', run: checkMonotonic },
 ]
 
-async function fires(clock: Clock): Promise<void> {
+async function checkTimerFires(clock: Clock): Promise<void> {
   const start = clock.monotonic()
   let times = 0
   await new Promise<void>((resolve) => {
@@ -43,7 +43,7 @@ async function inOrder(clock: Clock): Promise<void> {
   assert(order.join(' ') === 'now a b c', `the order was ${order.join(' ')}`)
 }
 
-async function cancelled(clock: Clock): Promise<void> {
+async function checkCancellation(clock: Clock): Promise<void> {
   let fired = false
   const timer = clock.schedule(2, () => {
     fired = true
@@ -54,7 +54,7 @@ async function cancelled(clock: Clock): Promise<void> {
   assert(!fired, 'cancelled')
 }
 
-async function nested(clock: Clock): Promise<void> {
+async function checkNestedTimers(clock: Clock): Promise<void> {
   const times: number[] = []
   await new Promise<void>((resolve) => {
     clock.schedule(1, () => {
@@ -68,7 +68,7 @@ async function nested(clock: Clock): Promise<void> {
   assert(times.length === 2 && times[1]! >= times[0]!, 'both fired')
 }
 
-async function deferred(clock: Clock): Promise<void> {
+async function checkDeferred(clock: Clock): Promise<void> {
   const order: string[] = []
   await new Promise<void>((resolve) => {
     clock.schedule(20, () => {
@@ -96,7 +96,7 @@ async function deferredNested(clock: Clock): Promise<void> {
   assert(rounds === 100, 'all ran')
 }
 
-async function monotonic(clock: Clock): Promise<void> {
+async function checkMonotonic(clock: Clock): Promise<void> {
   let last = clock.monotonic()
   for (let i = 0; i < 5; i++) {
     await sleep(clock, 1)

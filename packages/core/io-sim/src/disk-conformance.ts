@@ -13,27 +13,27 @@ export const DISK_CONFORMANCE: readonly DiskConformanceCase[] = [
   { name: 'opening a missing file fails with read and write, and creates it with create and replace', run: openModes },
   { name: 'chunks are written one after another, and read back across the end', run: writeAndRead },
   { name: 'many chunks in one write arrive whole and in order', run: manyChunks },
-  { name: 'a write beyond the end leaves zeros between', run: hole },
-  { name: 'truncate cuts or extends with zeros, and removed bytes do not come back', run: truncate },
+  { name: 'a write beyond the end leaves zeros between', run: checkHole },
+  { name: 'truncate cuts or extends with zeros, and removed bytes do not come back', run: checkTruncate },
   { name: 'a file opened for reading cannot be written', run: readOnly },
-  { name: 'a closed file refuses every operation, and may be closed again', run: closed },
+  { name: 'a closed file refuses every operation, and may be closed again', run: checkClosedFile },
   { name: 'list is sorted by code units and marks directories', run: list },
-  { name: 'stat returns size and kind, or null if nothing has that name', run: stat },
+  { name: 'stat returns size and kind, or null if nothing has that name', run: checkStat },
   { name: 'makeDir creates missing parents and accepts existing directories', run: makeDir },
   { name: 'rename replaces a file, and an open file keeps its content', run: renameFile },
   {
     name: 'rename moves a directory with its content, and does not replace a directory that is not empty',
     run: renameDir,
   },
-  { name: 'remove accepts a missing file and refuses a directory', run: remove },
-  { name: 'an open file can be used after it was removed', run: unlinked },
+  { name: 'remove accepts a missing file and refuses a directory', run: checkRemove },
+  { name: 'an open file can be used after it was removed', run: checkUnlinkedFile },
   { name: 'removeDir removes a directory with its content, and accepts a missing one', run: removeDir },
-  { name: 'sync of files and directories succeeds', run: sync },
-  { name: 'replaceWhole and readWhole work', run: whole },
-  { name: 'a lock is exclusive until it is released', run: lock },
-  { name: 'space returns the size and the free bytes', run: space },
-  { name: 'names may contain characters outside ASCII', run: unicode },
-  { name: 'errors contain the operation, the path and the code', run: errors },
+  { name: 'sync of files and directories succeeds', run: checkSync },
+  { name: 'replaceWhole and readWhole work', run: checkWholeFile },
+  { name: 'a lock is exclusive until it is released', run: checkLock },
+  { name: 'space returns the size and the free bytes', run: checkSpace },
+  { name: 'names may contain characters outside ASCII', run: checkUnicode },
+  { name: 'errors contain the operation, the path and the code', run: checkErrors },
 ]
 
 async function openModes(disk: Disk, dir: string): Promise<void> {
@@ -53,11 +53,11 @@ async function openModes(disk: Disk, dir: string): Promise<void> {
   assertEqual(written.openedSize, 3)
   await written.write([bytes('X')], 1)
   await written.close()
-  assertEqual(await text(disk, path), 'aXc')
+  assertEqual(await readText(disk, path), 'aXc')
   const emptied = await disk.open(path, 'replace')
   assertEqual(emptied.openedSize, 0)
   await emptied.close()
-  assertEqual(await text(disk, path), '')
+  assertEqual(await readText(disk, path), '')
 }
 
 async function writeAndRead(disk: Disk, dir: string): Promise<void> {
@@ -86,7 +86,7 @@ async function manyChunks(disk: Disk, dir: string): Promise<void> {
   await file.close()
 }
 
-async function hole(disk: Disk, dir: string): Promise<void> {
+async function checkHole(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(`${dir}/file`, 'create')
   await file.write([bytes('a')], 0)
   await file.write([bytes('b')], 600_000)
@@ -100,17 +100,17 @@ async function hole(disk: Disk, dir: string): Promise<void> {
   await file.close()
 }
 
-async function truncate(disk: Disk, dir: string): Promise<void> {
+async function checkTruncate(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/file`
   const file = await disk.open(path, 'create')
   await file.write([bytes('abcdef')], 0)
   await file.truncate(2)
-  assertEqual(await text(disk, path), 'ab')
+  assertEqual(await readText(disk, path), 'ab')
   await file.truncate(4)
-  assertEqual(await text(disk, path), 'ab\0\0')
+  assertEqual(await readText(disk, path), 'ab\0\0')
   await file.truncate(0)
   await file.write([bytes('z')], 3)
-  assertEqual(await text(disk, path), '\0\0\0z')
+  assertEqual(await readText(disk, path), '\0\0\0z')
   await file.close()
 }
 
@@ -123,7 +123,7 @@ async function readOnly(disk: Disk, dir: string): Promise<void> {
   await file.close()
 }
 
-async function closed(disk: Disk, dir: string): Promise<void> {
+async function checkClosedFile(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(`${dir}/file`, 'create')
   await file.close()
   await file.close()
@@ -144,7 +144,7 @@ async function list(disk: Disk, dir: string): Promise<void> {
   await assertRejects(disk.list(`${dir}/b`), 'ENOTDIR')
 }
 
-async function stat(disk: Disk, dir: string): Promise<void> {
+async function checkStat(disk: Disk, dir: string): Promise<void> {
   assertEqual(await disk.stat(`${dir}/missing`), null)
   assertEqual(await disk.stat(`${dir}/missing/deeper`), null)
   assertEqual((await disk.stat(dir))?.isDirectory, true)
@@ -166,14 +166,14 @@ async function makeDir(disk: Disk, dir: string): Promise<void> {
 }
 
 async function renameFile(disk: Disk, dir: string): Promise<void> {
-  await put(disk, `${dir}/old`, 'old')
-  await put(disk, `${dir}/new`, 'new')
+  await writeText(disk, `${dir}/old`, 'old')
+  await writeText(disk, `${dir}/new`, 'new')
   const open = await disk.open(`${dir}/new`, 'write')
   await disk.rename(`${dir}/new`, `${dir}/old`)
-  assertEqual(await text(disk, `${dir}/old`), 'new')
+  assertEqual(await readText(disk, `${dir}/old`), 'new')
   assertEqual(await disk.stat(`${dir}/new`), null)
   await open.write([bytes('NEW')], 0)
-  assertEqual(await text(disk, `${dir}/old`), 'NEW')
+  assertEqual(await readText(disk, `${dir}/old`), 'NEW')
   await open.close()
   await assertRejects(disk.rename(`${dir}/missing`, `${dir}/x`), 'ENOENT')
   await assertRejects(disk.rename(`${dir}/old`, `${dir}/missing/x`), 'ENOENT')
@@ -181,31 +181,31 @@ async function renameFile(disk: Disk, dir: string): Promise<void> {
 
 async function renameDir(disk: Disk, dir: string): Promise<void> {
   await disk.makeDir(`${dir}/t-0`)
-  await put(disk, `${dir}/t-0/log`, 'records')
+  await writeText(disk, `${dir}/t-0/log`, 'records')
   const isWindows = /^[A-Za-z]:/.test(dir)
   // Windows cannot rename a directory that contains an open file.
   const open = isWindows ? null : await disk.open(`${dir}/t-0/log`, 'write')
   await disk.rename(`${dir}/t-0`, `${dir}/t-0-delete`)
-  assertEqual(await text(disk, `${dir}/t-0-delete/log`), 'records')
+  assertEqual(await readText(disk, `${dir}/t-0-delete/log`), 'records')
   if (open !== null) {
     await open.write([bytes('R')], 0)
     await open.close()
-    assertEqual(await text(disk, `${dir}/t-0-delete/log`), 'Records')
+    assertEqual(await readText(disk, `${dir}/t-0-delete/log`), 'Records')
   }
   await disk.makeDir(`${dir}/t-1`)
   await assertRejects(disk.rename(`${dir}/t-1`, `${dir}/t-0-delete`), isWindows ? 'EPERM' : 'ENOTEMPTY')
 }
 
-async function remove(disk: Disk, dir: string): Promise<void> {
+async function checkRemove(disk: Disk, dir: string): Promise<void> {
   await disk.remove(`${dir}/missing`)
-  await put(disk, `${dir}/file`, 'x')
+  await writeText(disk, `${dir}/file`, 'x')
   await disk.remove(`${dir}/file`)
   assertEqual(await disk.stat(`${dir}/file`), null)
   await disk.makeDir(`${dir}/sub`)
   await assertRejects(disk.remove(`${dir}/sub`))
 }
 
-async function unlinked(disk: Disk, dir: string): Promise<void> {
+async function checkUnlinkedFile(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(`${dir}/file`, 'create')
   await file.write([bytes('kept')], 0)
   await disk.remove(`${dir}/file`)
@@ -218,12 +218,12 @@ async function unlinked(disk: Disk, dir: string): Promise<void> {
 async function removeDir(disk: Disk, dir: string): Promise<void> {
   await disk.removeDir(`${dir}/missing`)
   await disk.makeDir(`${dir}/a/b`)
-  await put(disk, `${dir}/a/b/file`, 'x')
+  await writeText(disk, `${dir}/a/b/file`, 'x')
   await disk.removeDir(`${dir}/a`)
   assertEqual(await disk.stat(`${dir}/a`), null)
 }
 
-async function sync(disk: Disk, dir: string): Promise<void> {
+async function checkSync(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(`${dir}/file`, 'create')
   await file.write([bytes('x')], 0)
   await file.sync()
@@ -232,16 +232,16 @@ async function sync(disk: Disk, dir: string): Promise<void> {
   await assertRejects(disk.syncDir(`${dir}/missing`), 'ENOENT')
 }
 
-async function whole(disk: Disk, dir: string): Promise<void> {
+async function checkWholeFile(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/meta.properties`
   assertEqual(await readWhole(disk, path), null)
   await replaceWhole(disk, path, bytes('version=1\n'))
   await replaceWhole(disk, path, bytes('v=2\n'))
-  assertEqual(await text(disk, path), 'v=2\n')
+  assertEqual(await readText(disk, path), 'v=2\n')
   assertEqual((await disk.list(dir)).length, 1)
 }
 
-async function lock(disk: Disk, dir: string): Promise<void> {
+async function checkLock(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/.lock`
   const held = await disk.lock(path)
   await assertRejects(disk.lock(path), 'ELOCKED')
@@ -250,29 +250,29 @@ async function lock(disk: Disk, dir: string): Promise<void> {
   await again.release()
 }
 
-async function space(disk: Disk, dir: string): Promise<void> {
+async function checkSpace(disk: Disk, dir: string): Promise<void> {
   const { totalBytes, freeBytes } = await disk.space(dir)
   assert(totalBytes > 0 && freeBytes >= 0 && freeBytes <= totalBytes, 'a file system has room')
 }
 
-async function unicode(disk: Disk, dir: string): Promise<void> {
-  await put(disk, `${dir}/größe-北`, 'x')
+async function checkUnicode(disk: Disk, dir: string): Promise<void> {
+  await writeText(disk, `${dir}/größe-北`, 'x')
   assertEqual((await disk.list(dir)).map((entry) => entry.name).join(), 'größe-北')
 }
 
-async function errors(disk: Disk, dir: string): Promise<void> {
+async function checkErrors(disk: Disk, dir: string): Promise<void> {
   const error = await assertRejects(disk.open(`${dir}/missing`, 'read'), 'ENOENT')
   assertEqual(error.operation, 'open')
   assertEqual(error.path, `${dir}/missing`)
 }
 
-async function put(disk: Disk, path: string, content: string): Promise<void> {
+async function writeText(disk: Disk, path: string, content: string): Promise<void> {
   const file = await disk.open(path, 'replace')
   await file.write([bytes(content)], 0)
   await file.close()
 }
 
-async function text(disk: Disk, path: string): Promise<string | null> {
+async function readText(disk: Disk, path: string): Promise<string | null> {
   return (await readWhole(disk, path))?.toString() ?? null
 }
 

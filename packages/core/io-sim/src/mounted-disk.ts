@@ -153,21 +153,21 @@ export class MountedDisk implements Disk {
 
   /** Waits for the duration of the operation, then throws if it has a fault. Never returns if the process is dead. */
   async finish(operation: DiskOperation, path: string, bytes: number, fault: DiskFault | null): Promise<void> {
-    if (!this.#alive) return await never()
+    if (!this.#alive) return await hangForever()
     const delayMs = this.disk.latency(operation, bytes) + (fault?.delayMs ?? 0)
-    if (delayMs === Infinity) return await never()
+    if (delayMs === Infinity) return await hangForever()
     if (delayMs > 0 || fault?.until !== undefined) {
       if (fault?.until !== undefined) await fault.until
       await sleep(this.disk.clock, delayMs)
       while (this.#pause !== null) await this.#pause.resumed
-      if (!this.#alive) return await never()
+      if (!this.#alive) return await hangForever()
     }
     if (fault?.code !== undefined) throw new DiskError(operation, path, fault.code)
   }
 }
 
 /** Each call gets its own promise. A shared one would keep every dead process and its disk in memory. */
-function never(): Promise<never> {
+function hangForever(): Promise<never> {
   return new Promise(() => {})
 }
 const UNLIMITED_BYTES = 2 ** 40

@@ -10,23 +10,23 @@ export interface NetworkConformanceCase {
 }
 
 export const NETWORK_CONFORMANCE: readonly NetworkConformanceCase[] = [
-  { name: 'bytes arrive in order in both directions, in the array that the owner chose', run: echo },
-  { name: 'both ends know the same two addresses, and port 0 picks a free port', run: addresses },
+  { name: 'bytes arrive in order in both directions, in the array that the owner chose', run: checkEcho },
+  { name: 'both ends know the same two addresses, and port 0 picks a free port', run: checkAddresses },
   { name: 'a port in use is refused, and is free again after close', run: takenPort },
-  { name: 'a connection to a port without a listener is refused', run: refused },
+  { name: 'a connection to a port without a listener is refused', run: checkRefusedConnection },
   { name: 'nothing is read before start', run: lazyStart },
-  { name: 'megabytes can be read into small arrays', run: large },
+  { name: 'megabytes can be read into small arrays', run: checkLargeTransfer },
   {
     name: 'a paused reader slows the writer down, and onDrain tells the writer when everything is sent',
-    run: backpressure,
+    run: checkBackpressure,
   },
-  { name: 'end sends the queued bytes, then both sides get onClose once', run: end },
-  { name: 'after destroy both sides get onClose once, and later calls do nothing', run: destroy },
-  { name: 'connections stay open after their listener closed', run: outlive },
+  { name: 'end sends the queued bytes, then both sides get onClose once', run: checkEnd },
+  { name: 'after destroy both sides get onClose once, and later calls do nothing', run: checkDestroy },
+  { name: 'connections stay open after their listener closed', run: checkConnectionOutlivesListener },
   { name: 'no callback runs inside a method', run: noReentry },
 ]
 
-async function echo(network: Network, host: string): Promise<void> {
+async function checkEcho(network: Network, host: string): Promise<void> {
   const { client, server, close } = await connectPair(network, host)
   server.owner.onData = (data) => server.transport.write([data])
   client.transport.write([Buffer.from('he'), Buffer.alloc(0), Buffer.from('llo')])
@@ -35,7 +35,7 @@ async function echo(network: Network, host: string): Promise<void> {
   await close()
 }
 
-async function addresses(network: Network, host: string): Promise<void> {
+async function checkAddresses(network: Network, host: string): Promise<void> {
   const { client, server, listenerAddress, close } = await connectPair(network, host)
   assert(listenerAddress.port > 0, 'a free port was found')
   assertEqual(client.transport.remote, listenerAddress)
@@ -56,7 +56,7 @@ async function takenPort(network: Network, host: string): Promise<void> {
   await second.close()
 }
 
-async function refused(network: Network, host: string): Promise<void> {
+async function checkRefusedConnection(network: Network, host: string): Promise<void> {
   const listener = await network.listen({ host, port: 0 }, () => {})
   await listener.close()
   await assertRejects(network.connect(listener.address), 'ECONNREFUSED')
@@ -73,7 +73,7 @@ async function lazyStart(network: Network, host: string): Promise<void> {
   await ends.close(client, server)
 }
 
-async function large(network: Network, host: string): Promise<void> {
+async function checkLargeTransfer(network: Network, host: string): Promise<void> {
   const { client, server, close } = await connectPair(network, host, 1000)
   const chunk = Buffer.alloc(100_000, 'x')
   for (let i = 0; i < 30; i++) client.transport.write([chunk, Buffer.from([i])])
@@ -82,7 +82,7 @@ async function large(network: Network, host: string): Promise<void> {
   await close()
 }
 
-async function backpressure(network: Network, host: string): Promise<void> {
+async function checkBackpressure(network: Network, host: string): Promise<void> {
   const { client, server, close } = await connectPair(network, host)
   server.transport.pause()
   const chunk = Buffer.alloc(1024 * 1024)
@@ -97,7 +97,7 @@ async function backpressure(network: Network, host: string): Promise<void> {
   await close()
 }
 
-async function end(network: Network, host: string): Promise<void> {
+async function checkEnd(network: Network, host: string): Promise<void> {
   const { client, server, stop } = await connectPair(network, host)
   client.transport.write([Buffer.alloc(3_000_000), Buffer.from('last')])
   client.transport.end()
@@ -111,7 +111,7 @@ async function end(network: Network, host: string): Promise<void> {
   await stop()
 }
 
-async function destroy(network: Network, host: string): Promise<void> {
+async function checkDestroy(network: Network, host: string): Promise<void> {
   const { client, server, stop } = await connectPair(network, host)
   client.transport.destroy()
   await client.owner.until(() => client.owner.closes > 0)
@@ -128,7 +128,7 @@ async function destroy(network: Network, host: string): Promise<void> {
   await stop()
 }
 
-async function outlive(network: Network, host: string): Promise<void> {
+async function checkConnectionOutlivesListener(network: Network, host: string): Promise<void> {
   const { client, server, stop } = await connectPair(network, host)
   await stop()
   client.transport.write([Buffer.from('still here')])

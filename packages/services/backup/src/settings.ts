@@ -10,7 +10,7 @@ export async function readSettings(kafka: Kafka, report: Report): Promise<Cluste
   const read = <T>(subject: string, reading: Promise<T[]>): Promise<T[]> =>
     reading.catch((error: unknown) => {
       if (!(error instanceof KafkaError)) throw error
-      if (error.code !== 'UNSUPPORTED_VERSION') report.problems.add(unreadable(subject, error))
+      if (error.code !== 'UNSUPPORTED_VERSION') report.problems.add(unreadableWarning(subject, error))
       else report.warn(`the backup has no ${subject}, because the cluster has no API to read them`)
       return []
     })
@@ -64,7 +64,7 @@ function emptyIfUnsupported(error: unknown): string[] {
   throw error
 }
 
-function unreadable(subject: string, { code }: KafkaError): string {
+function unreadableWarning(subject: string, { code }: KafkaError): string {
   return `${subject} could not be read (${code}). The backup user requires DESCRIBE and DESCRIBE_CONFIGS on the cluster and its groups. Add --no-settings to skip them`
 }
 
@@ -80,7 +80,7 @@ async function readGroupConfigs(kafka: Kafka, report: Report): Promise<ClusterSe
     ? resources.filter(({ type }) => type === 'group').map(({ name }) => name)
     : (await groups.list()).filter(({ type }) => /^(consumer|share)$/i.test(type)).map(({ groupId }) => groupId)
   const { succeeded, failed } = await partial(configs.describe(names.map((name) => ({ type: 'group', name }))))
-  for (const [name, error] of failed) report.problems.add(unreadable(`the configs of group ${name}`, error))
+  for (const [name, error] of failed) report.problems.add(unreadableWarning(`the configs of group ${name}`, error))
   return succeeded.map(({ name: groupId, entries }) => ({
     groupId,
     configs: Object.fromEntries(

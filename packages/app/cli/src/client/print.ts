@@ -23,7 +23,7 @@ export type Columns<T> = Readonly<Record<string, (row: T) => Cell>>
 export function printRows<T>(rows: readonly T[], format: Format, columns: Columns<T>): void {
   if (format === 'json') print(`${JSON.stringify(rows, null, 2)}\n`)
   else if (format === 'jsonl') print(rows.map((row) => `${JSON.stringify(row)}\n`).join(''))
-  else if (format === 'csv') print(csv(rows, columns))
+  else if (format === 'csv') print(formatCsv(rows, columns))
   else print(table(rows, columns))
 }
 
@@ -66,7 +66,7 @@ export function escapeControls(text: string): string {
   return text.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
 }
 
-function csv<T>(rows: readonly T[], columns: Columns<T>): string {
+function formatCsv<T>(rows: readonly T[], columns: Columns<T>): string {
   const lines = [Object.keys(columns), ...rows.map((row) => Object.values(columns).map((cell) => cell(row)))]
   return lines.map(csvLine).join('')
 }

@@ -106,19 +106,19 @@ function parse<T>(format: string, verbs: Verbs<T>): ((subject: T) => Buffer | st
         )
       }
       const modifier = modifierAt(format, at + 2)
-      if (text !== '') segments.push(constant(text))
+      if (text !== '') segments.push(constantSegment(text))
       text = ''
       segments.push(verb(modifier ?? ''))
       at += 2 + (modifier === null ? 0 : modifier.length + 2)
     }
   }
-  if (text !== '') segments.push(constant(text))
+  if (text !== '') segments.push(constantSegment(text))
   return segments
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0' }
 
-function constant(text: string): Segment & (() => string) {
+function constantSegment(text: string): Segment & (() => string) {
   return () => text
 }
 

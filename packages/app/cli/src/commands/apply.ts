@@ -45,7 +45,7 @@ async function run(options: ApplyOptions): Promise<void> {
       connectUrl: options.connect ?? (await workerUrl(options)),
     }
     const plan = await planProject(project, target, { prune, principal, resendSecrets })
-    show(plan, options)
+    printPlan(plan, options)
     const { changes } = plan
     if (changes.length === 0) return note(`No changes. The cluster matches ${file}.`)
     const deletions = changes.filter(({ action }) => action === 'delete').length
@@ -58,7 +58,7 @@ async function run(options: ApplyOptions): Promise<void> {
   })
 }
 
-function show(plan: Plan, { output }: ApplyOptions): void {
+function printPlan(plan: Plan, { output }: ApplyOptions): void {
   if (output === 'table') {
     print(planText(plan))
   } else {

@@ -35,10 +35,15 @@ Examples:
         async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options), overrides),
       )
   }
-  add('info', 'lists the brokers and what they store', info)
-  add('health', 'checks the quorum and every broker; exits with code 10 if there is a problem', health, SHORT_TIMEOUT)
-  add('features', 'shows feature levels, such as metadata.version', features)
-  add('quorum', 'shows the controllers and their lag', quorum)
+  add('info', 'lists the brokers and what they store', printInfo)
+  add(
+    'health',
+    'checks the quorum and every broker; exits with code 10 if there is a problem',
+    printHealth,
+    SHORT_TIMEOUT,
+  )
+  add('features', 'shows feature levels, such as metadata.version', printFeatures)
+  add('quorum', 'shows the controllers and their lag', printQuorum)
   addControllerCommands(command)
   addElectUnclean(command)
   addAcceptLoss(command)
@@ -46,7 +51,7 @@ Examples:
   addDrain(command)
 }
 
-async function info(kafka: Kafka, { output }: Options): Promise<void> {
+async function printInfo(kafka: Kafka, { output }: Options): Promise<void> {
   const admin = kafka.admin()
   const [{ clusterId, brokers }, topics] = await Promise.all([
     admin.cluster.describe(),
@@ -98,7 +103,7 @@ async function fetchLogBytes(kafka: Kafka, brokerId: number): Promise<number | '
 /** A broker that hangs must not hold up the check for the usual 30 s. */
 const SHORT_TIMEOUT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
 
-async function health(kafka: Kafka, { output }: Options): Promise<void> {
+async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   const skipped = new Set<string>()
   const problems = await checkHealth(kafka.engine, kafka.admin(), (check, code) => skipped.add(`${check} (${code})`))
   if (skipped.size > 0) note(`Not checked: ${[...skipped].sort().join(', ')}.`)
@@ -131,7 +136,7 @@ export function collapseProblems(problems: readonly HealthProblem[]): HealthProb
   })
 }
 
-async function features(kafka: Kafka, { output }: Options): Promise<void> {
+async function printFeatures(kafka: Kafka, { output }: Options): Promise<void> {
   printRows(await kafka.admin().cluster.features(), output, {
     FEATURE: (row) => row.name,
     LEVEL: (row) => row.level,
@@ -140,7 +145,7 @@ async function features(kafka: Kafka, { output }: Options): Promise<void> {
   })
 }
 
-async function quorum(kafka: Kafka, { output }: Options): Promise<void> {
+async function printQuorum(kafka: Kafka, { output }: Options): Promise<void> {
   const { leaderId, leaderEpoch, highWatermark, voters, observers } = await describeQuorum(kafka)
   const rows = [
     ...voters.map((voter) => ({ ...voter, role: voter.nodeId === leaderId ? 'leader' : 'follower' })),

@@ -42,13 +42,17 @@ Examples:
   ottla completion fish | source             in ~/.config/fish/config.fish`,
     )
     .action(async (shell: string, words: string[]) => {
-      if (shell === 'words') print((await candidates(command.parent!, words)).map((word) => `${word}\n`).join(''))
-      else if (Object.hasOwn(SCRIPTS, shell)) print(SCRIPTS[shell]!)
-      else throw new CliError(`unsupported shell "${shell}". Use bash, zsh or fish`, { exitCode: 2 })
+      if (shell === 'words') {
+        print((await completionCandidates(command.parent!, words)).map((word) => `${word}\n`).join(''))
+      } else if (Object.hasOwn(SCRIPTS, shell)) {
+        print(SCRIPTS[shell]!)
+      } else {
+        throw new CliError(`unsupported shell "${shell}". Use bash, zsh or fish`, { exitCode: 2 })
+      }
     })
 }
 
-async function candidates(root: Command, words: readonly string[]): Promise<string[]> {
+async function completionCandidates(root: Command, words: readonly string[]): Promise<string[]> {
   const last = words.at(-1) ?? ''
   const options: string[] = []
   let command = root

@@ -54,14 +54,14 @@ export function addConfig(command: Command, type: 'topic' | 'broker' | 'group'):
       await withKafka(options, async (kafka) => {
         const work = async (): Promise<void> =>
           await (changes.length + options.reset.length === 0
-            ? show(kafka, resource, options)
-            : change(kafka, resource, changes, options))
+            ? printConfigs(kafka, resource, options)
+            : alterConfigs(kafka, resource, changes, options))
         await withTopicSuggestions(kafka, work)
       })
     })
 }
 
-async function show(kafka: Kafka, resource: ConfigResource, { output, all }: ConfigOptions): Promise<void> {
+async function printConfigs(kafka: Kafka, resource: ConfigResource, { output, all }: ConfigOptions): Promise<void> {
   const [described] = await kafka.admin().configs.describe(resource)
   const entries = described!.entries.filter(({ source }) => all === true || source !== 'default')
   printRows(entries, output, {
@@ -71,7 +71,7 @@ async function show(kafka: Kafka, resource: ConfigResource, { output, all }: Con
   })
 }
 
-async function change(
+async function alterConfigs(
   kafka: Kafka,
   resource: ConfigResource,
   changes: readonly string[],

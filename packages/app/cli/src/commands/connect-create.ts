@@ -85,7 +85,7 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
     )
   }
   if (options.dryRun === true) {
-    print(json([{ name, config }]))
+    print(formatJson([{ name, config }]))
     return
   }
   await putConnectorConfig(name, config, options)
@@ -106,7 +106,7 @@ async function createFromAddress(address: string, settings: Settings, options: C
     config: { ...Object.fromEntries(Object.entries(plan.config).filter(isKept)), ...settings },
   }))
   if (options.dryRun === true) {
-    print(json(plans))
+    print(formatJson(plans))
     return
   }
   for (const plan of plans) print(describePlan(plan))
@@ -193,7 +193,7 @@ async function putConnectorConfig(name: string, given: object, options: WorkerOp
 }
 
 /** A single connector is printed as an object that `-f` and the REST API accept. */
-function json(plans: readonly { readonly name: string; readonly config: object }[]): string {
+function formatJson(plans: readonly { readonly name: string; readonly config: object }[]): string {
   const shown = plans.map(({ name, config }) => ({ name, config }))
   return `${JSON.stringify(shown.length === 1 ? shown[0] : shown, null, 2)}\n`
 }

@@ -83,7 +83,9 @@ export async function devCluster(options: DevOptions): Promise<void> {
         topic: topics[0]!.name,
         leader,
       }
-      process.stdout.write(options.json === true ? json(ready) : banner(ready, styleFor(process.stdout, process.env)))
+      process.stdout.write(
+        options.json === true ? formatJson(ready) : formatBanner(ready, styleFor(process.stdout, process.env)),
+      )
       await resumeConnectorsAndQueries(addresses(), options, { connect, sql })
     }
     print(`  stopping (${await stop.requested})\n`)
@@ -141,7 +143,7 @@ async function resumeConnectorsAndQueries(
   if (topics.includes(SQL_COMMANDS_TOPIC)) runQueries(sql)
 }
 
-function json({ brokers, registry, gateway, connect, sql, dir, readyMs }: ClusterBannerInfo): string {
+function formatJson({ brokers, registry, gateway, connect, sql, dir, readyMs }: ClusterBannerInfo): string {
   const line = {
     kafka: brokers.map(({ kafka }) => kafka).join(','),
     brokers: brokers.map(({ id, kafka, http, pid }) => ({ id, kafka, http, pid })),
@@ -156,7 +158,7 @@ function json({ brokers, registry, gateway, connect, sql, dir, readyMs }: Cluste
   return `${JSON.stringify(line)}\n`
 }
 
-function banner(
+function formatBanner(
   { brokers, registry, gateway, connect, sql, dir, readyMs, topic, leader }: ClusterBannerInfo,
   style: Style,
 ): string {

@@ -23,7 +23,7 @@ export function addContract(command: Command): void {
     .action(async (subject: string, file: string | undefined, options: RegistryOption) => {
       const registry = await registryOf(options)
       if (file === undefined) print(`${JSON.stringify((await versionOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
-      else await change(registry, subject, { ruleSet: await readRuleSet(file) })
+      else await updateContract(registry, subject, { ruleSet: await readRuleSet(file) })
     })
   withRegistry(
     command.command('keys').description('creates missing data keys, and rotates expired ones').argument('<subject>'),
@@ -67,7 +67,7 @@ export function addContract(command: Command): void {
             `the metadata of ${subject} has no tag for ${field}. To remove an inline tag, edit the schema itself`,
           )
         }
-        await change(registry, subject, { tags: given.length === 0 ? others : { ...others, [field]: given } })
+        await updateContract(registry, subject, { tags: given.length === 0 ? others : { ...others, [field]: given } })
       },
     )
 }
@@ -82,7 +82,7 @@ export async function readRuleSet(file: string): Promise<RuleSet> {
   throw new CliError(`${file}: expected ${RULES_HELP}`, { exitCode: 2 })
 }
 
-async function change(registry: RegistryClient, subject: string, contract: Contract): Promise<void> {
+async function updateContract(registry: RegistryClient, subject: string, contract: Contract): Promise<void> {
   const latest = await versionOf(registry, subject)
   const known = await registry.byId(latest.id, subject)
   const { tags = latest.metadata?.tags ?? {}, ruleSet = latest.ruleSet } = contract

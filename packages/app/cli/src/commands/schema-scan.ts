@@ -90,7 +90,7 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
   const read = [...samples.values()].reduce((sum, sample) => sum + sample.records, 0)
   const fields = new Set(rows.map(({ subject, field }) => `${subject} ${field}`)).size
   note(`Found ${pluralize(fields, 'field')} in ${pluralize(read, 'record')} of ${pluralize(topics.length, 'topic')}.`)
-  advise(rows)
+  printTaggingAdvice(rows)
   if (failures.length > 0) {
     throw new CliError(`the scan is incomplete:\n  ${failures.map(escapeControls).join('\n  ')}`)
   }
@@ -127,7 +127,7 @@ async function applyTags(registry: RegistryClient, rows: readonly Row[]): Promis
   return rows.map((row) => (row.state === 'proposed' ? { ...row, state: 'applied' } : row))
 }
 
-function advise(rows: readonly Row[]): void {
+function printTaggingAdvice(rows: readonly Row[]): void {
   const topics = [...new Set(rows.filter(({ state }) => state === 'proposed').map(({ topic }) => topic))]
   if (topics.length > 0) {
     note(`To register the proposed tags: \`ottla schema scan ${topics.join(' ')} --apply\``)

@@ -64,7 +64,7 @@ async function init(hosts: readonly string[], options: InitOptions): Promise<voi
     const login: Login = { brokers: nodes.map((node) => addressOf(node)).join(), user, password, ca }
     await writeCluster(dir, nodes, login)
     await writeSecret(join(dir, 'client.properties'), javaSettings(login))
-    print(report(options.dir, nodes, login))
+    print(formatInstructions(options.dir, nodes, login))
   } catch (error) {
     await rm(dir, { recursive: true, force: true })
     throw error
@@ -132,7 +132,7 @@ async function writeSecret(file: string, text: string): Promise<void> {
   await writeFile(file, text, { mode: 0o600 })
 }
 
-function report(dir: string, nodes: readonly PlannedNode[], login: Login): string {
+function formatInstructions(dir: string, nodes: readonly PlannedNode[], login: Login): string {
   const ottla = ottlaCommand()
   const indented = (text: string): string => text.replaceAll(/^(?=.)/gm, '  ')
   const where = nodes.every((node) => isSameMachine(node, nodes[0]!))

@@ -164,7 +164,7 @@ async function runEach(
         ? new SqlError(`statement ${index + 1}: ${error.message}`)
         : error
     })
-    if (!signal.aborted) await print(statement, outcome, options, signal)
+    if (!signal.aborted) await printOutcome(statement, outcome, options, signal)
   }
 }
 
@@ -232,14 +232,14 @@ async function execute(
   session.failed.throwIfAborted()
 }
 
-async function print(
+async function printOutcome(
   statement: Statement,
   outcome: ServerOutcome,
   options: SqlOptions,
   signal: AbortSignal,
 ): Promise<void> {
   if (outcome.type === 'query') {
-    await show(outcome.query, options, signal)
+    await printQueryResults(outcome.query, options, signal)
   } else if (outcome.type === 'entities') {
     for (const entity of outcome.entities) await printEntity(entity, options)
   } else if (outcome.type === 'inspection') {
@@ -305,7 +305,7 @@ function isHumanReadable(options: SqlOptions): boolean {
   return formatOf(options) === 'table'
 }
 
-async function show(query: Query, options: SqlOptions, signal: AbortSignal): Promise<void> {
+async function printQueryResults(query: Query, options: SqlOptions, signal: AbortSignal): Promise<void> {
   const exit = query.ends
   const isTable = isHumanReadable(options)
   if (query.table !== null && isTable && process.stdout.isTTY && !exit) {

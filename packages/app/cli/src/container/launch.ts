@@ -59,7 +59,7 @@ export async function launch(): Promise<void> {
   if (jaasFile !== undefined) {
     process.env['KAFKA_OPTS'] = `-Djava.security.auth.login.config=${jaasFile} ${process.env['KAFKA_OPTS'] ?? ''}`
   }
-  await startNode(config, CONFIG_PATH, () => announce(config))
+  await startNode(config, CONFIG_PATH, () => logStartupMessages(config))
 }
 
 /** `kafka-server-start`. Like the original, it takes no broker configs from the environment. */
@@ -68,7 +68,7 @@ export async function serverStart(file: string, overrides: readonly string[]): P
   const written = [...OPEN_PORTS, ...(await readProperties(file)), ...parseKeyValues('--override', overrides)]
   const config = await resolveConfig(new Map(written))
   checkDirectories(config, stderrLogger())
-  await startNode(config, file, () => announce(config))
+  await startNode(config, file, () => logStartupMessages(config))
 }
 
 function currentSettings(): ImageSettings {
@@ -103,7 +103,7 @@ function stderrLogger(): Logger {
 }
 
 /** Testcontainers and other programs wait for these lines of Apache Kafka's log. */
-function announce({ isBroker, nodeId }: BrokerConfig): void {
+function logStartupMessages({ isBroker, nodeId }: BrokerConfig): void {
   const time = new Date().toISOString().replace('T', ' ').replace('.', ',').replace('Z', '')
   const log = (message: string): boolean => process.stdout.write(`[${time}] INFO ${message}\n`)
   if (isBroker) {

@@ -76,7 +76,7 @@ function describeMessage(buffer: Buffer, position: number, size: number, maxDeco
   const codec = messageCodec(buffer, position)
   const { records } = result
   const lastOffset = records.at(-1)?.offsetExact ?? -1n
-  const json = object([
+  const json = jsonObject([
     ['magic', BigInt(magic)],
     // The header of a message set has only the last offset. The first record has the first offset.
     ['baseOffset', records[0]?.offsetExact ?? -1n],
@@ -136,7 +136,7 @@ function describeRecordBatch(buffer: Buffer, position: number, size: number, max
 function headerJson(buffer: Buffer, position: number, size: number, compression: string): JsonObject {
   const baseOffset = batchBaseOffsetExact(buffer, position)
   const lastOffset = BigInt.asIntN(64, baseOffset + BigInt(batchLastOffsetDelta(buffer, position)))
-  const json = object([
+  const json = jsonObject([
     ['magic', BigInt(batchMagic(buffer, position))],
     ['baseOffset', baseOffset],
     ['lastOffset', lastOffset],
@@ -166,7 +166,7 @@ function headerJson(buffer: Buffer, position: number, size: number, compression:
 
 function recordJson(cursor: RecordCursor, headers: readonly RecordHeader[], control: boolean): JsonObject {
   const { key, value } = cursor
-  const json = object([
+  const json = jsonObject([
     ['offset', cursor.offsetExact],
     ['timestamp', cursor.timestampExact],
   ])
@@ -176,7 +176,7 @@ function recordJson(cursor: RecordCursor, headers: readonly RecordHeader[], cont
   if (headers.length > 0) json.set('headers', headers.map(headerOfRecordJson))
   const form = control ? controlRecordForm(key, value) : null
   if (form !== null) {
-    const described = object([
+    const described = jsonObject([
       ['type', form.type],
       ['typeId', BigInt(form.typeId)],
     ])
@@ -187,7 +187,7 @@ function recordJson(cursor: RecordCursor, headers: readonly RecordHeader[], cont
 }
 
 function headerOfRecordJson(header: RecordHeader): JsonValue {
-  return object([
+  return jsonObject([
     ['key', header.key],
     ['value', bytesJson(header.value)],
   ])
@@ -219,7 +219,7 @@ function timestampType(logAppendTime: boolean): string {
 function bytesJson(bytes: Buffer | null): JsonValue {
   if (bytes === null) return null
   if (bytes.length <= MAX_PRINTED_BYTES) return bytes.toString('hex')
-  return object([
+  return jsonObject([
     ['size', BigInt(bytes.length)],
     ['sha256', createHash('sha256').update(bytes).digest('hex')],
   ])
@@ -229,7 +229,7 @@ function bytesOf(records: readonly LegacyRecord[]): number {
   return records.reduce((sum, record) => sum + (record.key?.length ?? 0) + (record.value?.length ?? 0), 0)
 }
 
-function object(entries: readonly (readonly [string, JsonValue])[]): JsonObject {
+function jsonObject(entries: readonly (readonly [string, JsonValue])[]): JsonObject {
   return new Map(entries)
 }
 

@@ -28,7 +28,7 @@ export async function dumpLog(path: string, write: (line: string) => void, optio
   if (file.size > validBytes) write(`Found ${file.size - validBytes} invalid bytes at the end of ${basename(path)}`)
   if (dumper.gaps.size > 0) {
     write(`Non-consecutive offsets in ${resolve(path)}`)
-    for (const [before, after] of sorted(dumper.gaps)) write(`  ${before} is followed by ${after}`)
+    for (const [before, after] of sortGaps(dumper.gaps)) write(`  ${before} is followed by ${after}`)
   }
 }
 
@@ -125,6 +125,6 @@ function badBatch(batch: FileBatch, reason: string): DebugLogError {
   return new DebugLogError(`batch at position ${batch.position}: ${reason}`)
 }
 
-function sorted(gaps: ReadonlyMap<bigint, bigint>): (readonly [bigint, bigint])[] {
+function sortGaps(gaps: ReadonlyMap<bigint, bigint>): (readonly [bigint, bigint])[] {
   return [...gaps].sort(([a], [b]) => (a < b ? -1 : 1))
 }

@@ -73,8 +73,8 @@ function readShort(value: Buffer, cursor: ByteCursor, what: string): number {
 }
 
 function segmentText(data: JsonObject): string {
-  const startOffset = int(data, 'startOffset')
-  const endOffset = int(data, 'endOffset')
+  const startOffset = intField(data, 'startOffset')
+  const endOffset = intField(data, 'endOffset')
   // If several values are wrong, Kafka reports the first one in this order.
   if (startOffset < 0n) {
     throw new ProtocolError(
@@ -89,8 +89,8 @@ function segmentText(data: JsonObject): string {
   const epochs = epochsText(data)
   return (
     `RemoteLogSegmentMetadata{remoteLogSegmentId=${segmentIdText(data)}, startOffset=${startOffset}, endOffset=${endOffset},` +
-    ` brokerId=${int(data, 'brokerId')}, maxTimestampMs=${int(data, 'maxTimestampMs')}, eventTimestampMs=${int(data, 'eventTimestampMs')},` +
-    ` segmentLeaderEpochs=${epochs}, segmentSizeInBytes=${int(data, 'segmentSizeInBytes')},` +
+    ` brokerId=${intField(data, 'brokerId')}, maxTimestampMs=${intField(data, 'maxTimestampMs')}, eventTimestampMs=${intField(data, 'eventTimestampMs')},` +
+    ` segmentLeaderEpochs=${epochs}, segmentSizeInBytes=${intField(data, 'segmentSizeInBytes')},` +
     ` customMetadata=${customText(data)}, state=${segmentState(data)}, txnIdxEmpty=${isTrue(data, 'txnIndexEmpty')}}`
   )
 }
@@ -98,41 +98,41 @@ function segmentText(data: JsonObject): string {
 function updateText(data: JsonObject): string {
   return (
     `RemoteLogSegmentMetadataUpdate{remoteLogSegmentId=${segmentIdText(data)}, customMetadata=${customText(data)},` +
-    ` state=${segmentState(data)}, eventTimestampMs=${int(data, 'eventTimestampMs')}, brokerId=${int(data, 'brokerId')}}`
+    ` state=${segmentState(data)}, eventTimestampMs=${intField(data, 'eventTimestampMs')}, brokerId=${intField(data, 'brokerId')}}`
   )
 }
 
 function deleteText(data: JsonObject): string {
-  const state = DELETE_STATES[Number(int(data, 'remotePartitionDeleteState'))]
+  const state = DELETE_STATES[Number(intField(data, 'remotePartitionDeleteState'))]
   // Kafka's error has no message here, so it prints "null".
   if (state === undefined) throw new ProtocolError('null')
   return (
-    `RemotePartitionDeleteMetadata{topicPartition=${partitionText(object(data, 'topicIdPartition'))}, state=${state},` +
-    ` eventTimestampMs=${int(data, 'eventTimestampMs')}, brokerId=${int(data, 'brokerId')}}`
+    `RemotePartitionDeleteMetadata{topicPartition=${partitionText(objectField(data, 'topicIdPartition'))}, state=${state},` +
+    ` eventTimestampMs=${intField(data, 'eventTimestampMs')}, brokerId=${intField(data, 'brokerId')}}`
   )
 }
 
 function snapshotText(data: JsonObject): string {
   const state = segmentState(data)
   return (
-    `RemoteLogSegmentMetadataSnapshot{segmentId=${text(data, 'segmentId')}, startOffset=${int(data, 'startOffset')},` +
-    ` endOffset=${int(data, 'endOffset')}, maxTimestampMs=${int(data, 'maxTimestampMs')},` +
-    ` segmentLeaderEpochs=${epochsText(data)}, segmentSizeInBytes=${int(data, 'segmentSizeInBytes')},` +
+    `RemoteLogSegmentMetadataSnapshot{segmentId=${textField(data, 'segmentId')}, startOffset=${intField(data, 'startOffset')},` +
+    ` endOffset=${intField(data, 'endOffset')}, maxTimestampMs=${intField(data, 'maxTimestampMs')},` +
+    ` segmentLeaderEpochs=${epochsText(data)}, segmentSizeInBytes=${intField(data, 'segmentSizeInBytes')},` +
     ` customMetadata=${customText(data)}, state=${state}, txnIdxEmpty=${isTrue(data, 'txnIndexEmpty')}}`
   )
 }
 
 function segmentIdText(data: JsonObject): string {
-  const id = object(data, 'remoteLogSegmentId')
-  return `RemoteLogSegmentId{topicIdPartition=${partitionText(object(id, 'topicIdPartition'))}, id=${text(id, 'id')}}`
+  const id = objectField(data, 'remoteLogSegmentId')
+  return `RemoteLogSegmentId{topicIdPartition=${partitionText(objectField(id, 'topicIdPartition'))}, id=${textField(id, 'id')}}`
 }
 
 function partitionText(partition: JsonObject): string {
-  return `${text(partition, 'id')}:${text(partition, 'name')}-${int(partition, 'partition')}`
+  return `${textField(partition, 'id')}:${textField(partition, 'name')}-${intField(partition, 'partition')}`
 }
 
 function segmentState(data: JsonObject): string {
-  const state = SEGMENT_STATES[Number(int(data, 'remoteLogSegmentState'))]
+  const state = SEGMENT_STATES[Number(intField(data, 'remoteLogSegmentState'))]
   if (state === undefined) throw new ProtocolError('state can not be null')
   return state
 }
@@ -142,7 +142,7 @@ function epochsText(data: JsonObject): string {
   const entries = data.get('segmentLeaderEpochs')
   const byEpoch = new Map<bigint, bigint>()
   for (const entry of Array.isArray(entries) ? entries : []) {
-    if (entry instanceof Map) byEpoch.set(int(entry, 'leaderEpoch'), int(entry, 'offset'))
+    if (entry instanceof Map) byEpoch.set(intField(entry, 'leaderEpoch'), intField(entry, 'offset'))
   }
   if (byEpoch.size === 0) throw new ProtocolError('segmentLeaderEpochs can not be null or empty')
   const sorted = [...byEpoch].sort(([a], [b]) => (a < b ? -1 : 1))
@@ -155,12 +155,12 @@ function customText(data: JsonObject): string {
   return `Optional[CustomMetadata{${Buffer.from(base64, 'base64').length} bytes}]`
 }
 
-function int(data: JsonObject, field: string): bigint {
+function intField(data: JsonObject, field: string): bigint {
   const value = data.get(field)
   return typeof value === 'bigint' || typeof value === 'number' ? BigInt(value) : 0n
 }
 
-function text(data: JsonObject, field: string): string {
+function textField(data: JsonObject, field: string): string {
   const value = data.get(field)
   return typeof value === 'string' ? value : ''
 }
@@ -169,7 +169,7 @@ function isTrue(data: JsonObject, field: string): boolean {
   return data.get(field) === true
 }
 
-function object(data: JsonObject, field: string): JsonObject {
+function objectField(data: JsonObject, field: string): JsonObject {
   const value: JsonValue | undefined = data.get(field)
   if (!(value instanceof Map)) throw new ProtocolError(`${field} is missing`)
   return value

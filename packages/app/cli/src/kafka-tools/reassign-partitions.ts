@@ -83,7 +83,7 @@ async function execute(admin: Admin, options: ToolOptions): Promise<void> {
     printLine(`The inter-broker throttle limit was set to ${bytesPerSecond} B/s`)
   }
   await admin.replicas.reassign(moves.map(({ topic, partition, target }) => ({ topic, partition, replicas: target })))
-  printLine(`Successfully started partition reassignment${plural(moves)} for ${moves.map(nameOf).join(',')}`)
+  printLine(`Successfully started partition reassignment${pluralSuffix(moves)} for ${moves.map(nameOf).join(',')}`)
 }
 
 async function verify(admin: Admin, options: ToolOptions): Promise<void> {
@@ -114,7 +114,9 @@ async function cancel(admin: Admin, options: ToolOptions): Promise<void> {
     printLine('None of the specified partition reassignments are active.')
   } else {
     await admin.replicas.reassign(active.map(({ topic, partition }) => ({ topic, partition, replicas: null })))
-    printLine(`Successfully cancelled partition reassignment${plural(active)} for: ${active.map(nameOf).join(',')}`)
+    printLine(
+      `Successfully cancelled partition reassignment${pluralSuffix(active)} for: ${active.map(nameOf).join(',')}`,
+    )
   }
   process.stdout.write('None of the specified partition moves are active.')
   await clearThrottles(admin, moves, options)
@@ -136,8 +138,8 @@ async function clearThrottles(admin: Admin, moves: readonly TopicPartition[], op
   if (options.has('preserve-throttles') || (await admin.replicas.reassignments()).length > 0) return
   const ids = (await admin.cluster.describe()).brokers.map(({ id }) => id)
   const topics = [...new Set(moves.map(({ topic }) => topic))]
-  printLine(`Clearing broker-level throttles on broker${plural(ids)} ${ids.join(',')}`)
-  printLine(`Clearing topic-level throttles on topic${plural(topics)} ${topics.join(',')}`)
+  printLine(`Clearing broker-level throttles on broker${pluralSuffix(ids)} ${ids.join(',')}`)
+  printLine(`Clearing topic-level throttles on topic${pluralSuffix(topics)} ${topics.join(',')}`)
   await removeThrottle(admin)
 }
 
@@ -175,6 +177,6 @@ async function findBrokers(admin: Admin, ids: readonly number[]): Promise<PlanBr
   })
 }
 
-function plural(items: readonly unknown[]): string {
+function pluralSuffix(items: readonly unknown[]): string {
   return items.length === 1 ? '' : 's'
 }

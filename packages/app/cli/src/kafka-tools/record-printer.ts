@@ -13,10 +13,10 @@ const DESERIALIZERS: Readonly<Record<string, Decode>> = {
   IntegerDeserializer: (bytes) => String(bytes.readInt32BE()),
   LongDeserializer: (bytes) => String(bytes.readBigInt64BE()),
   BooleanDeserializer: (bytes) => String(bytes[0] === 1),
-  DoubleDeserializer: (bytes) => decimal(bytes.readDoubleBE()),
+  DoubleDeserializer: (bytes) => formatDecimal(bytes.readDoubleBE()),
 }
 
-function decimal(value: number): string {
+function formatDecimal(value: number): string {
   return Number.isInteger(value) ? value.toFixed(1) : String(value)
 }
 

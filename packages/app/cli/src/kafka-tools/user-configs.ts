@@ -31,7 +31,7 @@ export async function alterUser(
   for (const [key, value] of passwords) {
     const mechanism = key === 'SCRAM-SHA-256' ? 'scram-sha-256' : 'scram-sha-512'
     if (value === null) await users.delete(name!, mechanism)
-    else await users.setPassword(name!, { ...credential(key, value), mechanism })
+    else await users.setPassword(name!, { ...parseCredential(key, value), mechanism })
   }
   const values = new Map<string, number | null>()
   for (const [key, value] of set) {
@@ -44,7 +44,7 @@ export async function alterUser(
 }
 
 /** Parses `iterations=8192,password=secret`, without the surrounding brackets. */
-function credential(key: string, text: string): { readonly password: string; readonly iterations: number } {
+function parseCredential(key: string, text: string): { readonly password: string; readonly iterations: number } {
   const [, iterations, password] = /^(?:iterations=(\d+),)?password=(.*)$/s.exec(text) ?? []
   if (password === undefined) {
     throw new CliError(`Invalid credential property ${key}: expected [iterations=8192,password=...]`)

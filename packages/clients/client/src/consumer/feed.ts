@@ -89,7 +89,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   /**
    * Waits for the next records. Returns null after `stop`, or if `isCancelled` is true. Throws non-retriable errors.
    */
-  async take(limit: number, isCancelled: () => boolean = never): Promise<Batch<R> | null> {
+  async take(limit: number, isCancelled: () => boolean = alwaysFalse): Promise<Batch<R> | null> {
     // Yield periodically, or a handler that never awaits would starve socket I/O. Yielding after every batch would be
     // too expensive with many small batches.
     if (this.#recordsSinceYield >= MAX_POLL_RECORDS || this.#clock.monotonic() >= this.#yieldAt) {
@@ -265,6 +265,6 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 }
 
-function never(): boolean {
+function alwaysFalse(): boolean {
   return false
 }

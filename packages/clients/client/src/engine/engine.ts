@@ -435,7 +435,7 @@ export class Engine {
     const message =
       `${failure.message} The cluster is reachable, but advertises this address for its broker. If the address is wrong for ` +
       'this machine, change `advertised.listeners` of the broker.'
-    return new KafkaError(failure.code, message, { ...details(failure), cause: error })
+    return new KafkaError(failure.code, message, { ...errorDetails(failure), cause: error })
   }
 }
 
@@ -449,7 +449,12 @@ interface PendingRefresh {
   readonly done: Promise<void>
 }
 
-function details(failure: KafkaError): { errorCode: number; retriable: boolean; request?: string; address?: string } {
+function errorDetails(failure: KafkaError): {
+  errorCode: number
+  retriable: boolean
+  request?: string
+  address?: string
+} {
   const { errorCode, retriable, request, address } = failure
   return { errorCode, retriable, ...(request === null ? {} : { request }), ...(address === null ? {} : { address }) }
 }

@@ -362,7 +362,7 @@ function encode<K, V>(
     part,
     registry,
     encryption,
-    addHeader: (name, headerValue) => void headers.push(header(name, headerValue)),
+    addHeader: (name, headerValue) => void headers.push(encodeHeader(name, headerValue)),
   })
   if (isEncoded(result)) return result
   const check = (bytes: unknown): Encoded | null => {
@@ -386,13 +386,13 @@ function notEncoded(what: string, value: unknown, advice = ''): KafkaError {
   return invalid(`${what} must be a string, a Uint8Array or null, but has the type ${typeof value}.${advice}`)
 }
 
-function header(name: string, value: unknown): HeaderList[number] {
+function encodeHeader(name: string, value: unknown): HeaderList[number] {
   if (value === null || isEncoded(value)) return [name, value]
   throw notEncoded(`the header "${name}"`, value)
 }
 
 function headersOf(headers: NonNullable<ProducerRecord['headers']>): HeaderList {
   return Object.entries(headers).flatMap(([name, value]) =>
-    Array.isArray(value) ? value.map((headerValue) => header(name, headerValue)) : [header(name, value)],
+    Array.isArray(value) ? value.map((headerValue) => encodeHeader(name, headerValue)) : [encodeHeader(name, value)],
   )
 }

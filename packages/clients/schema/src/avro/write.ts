@@ -33,14 +33,16 @@ export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: bo
   const definition = (type: NamedType, enclosingNamespace: string | null): unknown => {
     written.add(type)
     const ownNamespace = namespaceOf(type.name)
-    const tail = { ...propsOf(type.props), ...aliases(type, ownNamespace) }
-    if (type.kind === 'fixed') return { type: 'fixed', ...heading(type, enclosingNamespace), size: type.size, ...tail }
+    const tail = { ...propsOf(type.props), ...aliasAttribute(type, ownNamespace) }
+    if (type.kind === 'fixed') {
+      return { type: 'fixed', ...nameAttributes(type, enclosingNamespace), size: type.size, ...tail }
+    }
     if (type.kind === 'enum') {
       const fallback = type.default === null ? {} : { default: type.default }
-      return { type: 'enum', ...heading(type, enclosingNamespace), symbols: type.symbols, ...fallback, ...tail }
+      return { type: 'enum', ...nameAttributes(type, enclosingNamespace), symbols: type.symbols, ...fallback, ...tail }
     }
     const fields = type.fields.map((field) => fieldJson(field, ownNamespace))
-    return { type: type.isError ? 'error' : 'record', ...heading(type, enclosingNamespace), fields, ...tail }
+    return { type: type.isError ? 'error' : 'record', ...nameAttributes(type, enclosingNamespace), fields, ...tail }
   }
 
   const fieldJson = (field: Field, enclosingNamespace: string | null): unknown => ({
@@ -56,7 +58,7 @@ export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: bo
   return JSON.stringify(json(type, null))
 }
 
-function heading({ name, doc }: Named, enclosingNamespace: string | null): object {
+function nameAttributes({ name, doc }: Named, enclosingNamespace: string | null): object {
   const ownNamespace = namespaceOf(name)
   return {
     name: shortName(name),
@@ -65,7 +67,7 @@ function heading({ name, doc }: Named, enclosingNamespace: string | null): objec
   }
 }
 
-function aliases({ aliases: all }: Named, ownNamespace: string | null): object {
+function aliasAttribute({ aliases: all }: Named, ownNamespace: string | null): object {
   return all.length === 0 ? {} : { aliases: all.map((alias) => relativeName(alias, ownNamespace)) }
 }
 

@@ -84,17 +84,17 @@ function sizeAssertions(what: string, sizeOf: (value: unknown) => number | null)
   ])
 }
 
-function required(value: unknown, names: readonly string[]): string | null {
+function checkRequired(value: unknown, names: readonly string[]): string | null {
   spend(names.length)
   const missing = isObject(value) ? names.find((name) => !Object.hasOwn(value, name)) : undefined
   return missing === undefined ? null : `is missing "${missing}"`
 }
 
-function dependent(value: unknown, all: JsonObject): string | null {
+function checkDependentRequired(value: unknown, all: JsonObject): string | null {
   const entries = isObject(value) ? Object.entries(all) : []
   spend(STEP * entries.length)
   const needed = entries.filter(([name, needs]) => Array.isArray(needs) && Object.hasOwn(value as object, name))
-  return required(
+  return checkRequired(
     value,
     needed.flatMap(([, needs]) => needs as string[]),
   )
@@ -137,7 +137,7 @@ const ASSERTIONS: ReadonlyMap<string, Assertion> = new Map<string, Assertion>([
         ? 'contains duplicate items'
         : null,
   ],
-  ['required', required],
-  ['dependentRequired', dependent],
-  ['dependencies', dependent],
+  ['required', checkRequired],
+  ['dependentRequired', checkDependentRequired],
+  ['dependencies', checkDependentRequired],
 ])

@@ -90,11 +90,11 @@ function defaultText({ type, defaultValue = '' }: ProtoField): string {
 }
 
 function typeText({ type, typeName }: ProtoField, scope: Scope): string {
-  return type === MESSAGE || type === ENUM ? relative(typeName!, scope) : TYPES[type]!
+  return type === MESSAGE || type === ENUM ? relativeTypeName(typeName!, scope) : TYPES[type]!
 }
 
 /** Types of the same package need no package, unless a type inside the message has the same name. */
-function relative(typeName: string, { package: own, nested }: Scope): string {
+function relativeTypeName(typeName: string, { package: own, nested }: Scope): string {
   const prefix = own === '' ? '.' : `.${own}.`
   const short = typeName.startsWith(prefix) ? typeName.slice(prefix.length) : typeName.replace(/^\./, '')
   return nested.includes(short.split('.')[0]!) ? typeName : short
@@ -109,7 +109,7 @@ function enumLines({ name, value, options }: ProtoEnum): string[] {
 
 function serviceLines({ name, method }: ProtoService, scope: Scope): string[] {
   const type = (isStream: boolean, typeName: string): string =>
-    `(${isStream ? 'stream ' : ''}${relative(typeName, scope)})`
+    `(${isStream ? 'stream ' : ''}${relativeTypeName(typeName, scope)})`
   return block(
     `service ${name}`,
     method.map(

@@ -13,7 +13,7 @@ import { Time, timeOf } from './time.ts'
 export function cast(value: Value, from: SqlType, to: SqlType, format: typeof textOf): Value {
   if (value === null) return null
   if (to.kind === 'DOUBLE' && isNotFinite(value)) return Number(value)
-  if (isNumeric(to)) return number(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
+  if (isNumeric(to)) return castToNumber(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
   if (isTime(to)) {
     const time = timeOf(value)
     return time === null || (time.kind === 'time' && to.kind !== 'TIME') ? null : coerce(time, to, '')
@@ -51,7 +51,7 @@ export function checkCast(from: SqlType, to: SqlType, position: number): void {
   )
 }
 
-function number(value: Value, to: SqlType): Value {
+function castToNumber(value: Value, to: SqlType): Value {
   try {
     return coerce(value, to, '')
   } catch {

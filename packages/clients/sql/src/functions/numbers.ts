@@ -51,7 +51,7 @@ function plus(left: Numeric, right: Numeric): Numeric | null {
 /** A division by zero gives null. */
 export function divide(left: Numeric, right: Numeric): Numeric | null {
   const isFloat = (typeof left === 'number' && typeof right === 'number') || !isExact(left) || !isExact(right)
-  if (isFloat || Decimal.of(right).unscaled === 0n) return finite(Number(left) / Number(right))
+  if (isFloat || Decimal.of(right).unscaled === 0n) return finiteOrNull(Number(left) / Number(right))
   const [first, second] = [Decimal.of(left), Decimal.of(right)]
   const zeros = second.precision - second.scale - Math.min(1, first.precision - first.scale)
   const scale = Math.max(QUOTIENT_SCALE + Math.max(0, zeros), first.scale)
@@ -84,7 +84,7 @@ function compute(
   exact: (left: Decimal, right: Decimal) => Decimal,
 ): Numeric | null {
   if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(approximate)) return approximate
-  if (!isExact(left) || !isExact(right)) return finite(approximate)
+  if (!isExact(left) || !isExact(right)) return finiteOrNull(approximate)
   const result = withSqlErrors(() => exact(Decimal.of(left), Decimal.of(right)))
   return left instanceof Decimal || right instanceof Decimal ? result : simplify(result)
 }
@@ -97,6 +97,6 @@ export function withSqlErrors<T>(work: () => T): T {
   }
 }
 
-function finite(number: number): number | null {
+function finiteOrNull(number: number): number | null {
   return Number.isFinite(number) ? number : null
 }

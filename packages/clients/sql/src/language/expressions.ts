@@ -26,103 +26,112 @@ const EXAMPLE = 'select total * 2 from orders'
 
 export function expression(cursor: Cursor): Expression {
   return cursor.nested(() =>
-    leftAssociative(cursor, ['or'], () => leftAssociative(cursor, ['and'], () => negation(cursor))),
+    leftAssociative(cursor, ['or'], () => leftAssociative(cursor, ['and'], () => parseNegation(cursor))),
   )
 }
 
-function negation(cursor: Cursor): Expression {
+function parseNegation(cursor: Cursor): Expression {
   const { at } = cursor.next
   return cursor.accept('not')
-    ? call(
+    ? callExpression(
         cursor,
         at,
         'not',
-        cursor.nested(() => negation(cursor)),
+        cursor.nested(() => parseNegation(cursor)),
       )
-    : comparison(cursor)
+    : parseComparison(cursor)
 }
 
-function comparison(cursor: Cursor): Expression {
+function parseComparison(cursor: Cursor): Expression {
   const { at } = cursor.next
-  const left = operation(cursor, 0)
+  const left = parseOperation(cursor, 0)
   const operator = COMPARISONS.find((comparison) => cursor.accept(comparison))
   if (operator !== undefined) {
-    return call(cursor, at, operator === '!=' ? '<>' : operator, left, operation(cursor, 0))
+    return callExpression(cursor, at, operator === '!=' ? '<>' : operator, left, parseOperation(cursor, 0))
   }
   if (cursor.accept('is')) {
     const isNegated = cursor.accept('not')
     if (cursor.accept('distinct', 'from')) {
-      return negateIf(cursor, isNegated, call(cursor, at, 'is distinct', left, operation(cursor, 0)))
+      return negateIf(cursor, isNegated, callExpression(cursor, at, 'is distinct', left, parseOperation(cursor, 0)))
     }
     cursor.expect('null', 'where region is not null')
-    return negateIf(cursor, isNegated, call(cursor, at, 'is null', left))
+    return negateIf(cursor, isNegated, callExpression(cursor, at, 'is null', left))
   }
   const isNegated =
     (['in', 'like', 'ilike', 'between'] as const).some((word) => cursor.isAt(word, 1)) && cursor.accept('not')
-  const test = membership(cursor, at, left)
+  const test = parseMembership(cursor, at, left)
   return test === null ? left : negateIf(cursor, isNegated, test)
 }
 
-function membership(cursor: Cursor, position: number, left: Expression): Expression | null {
+function parseMembership(cursor: Cursor, position: number, left: Expression): Expression | null {
   if (cursor.accept('in')) {
     cursor.expect('(', "where region in ('EU', 'US')")
-    return call(cursor, position, 'in', left, ...list(cursor))
+    return callExpression(cursor, position, 'in', left, ...list(cursor))
   }
   const like = ['like', 'ilike'].find((word) => cursor.accept(word))
   if (like !== undefined) {
-    const pattern = operation(cursor, 0)
-    return call(cursor, position, like, left, pattern, ...(cursor.accept('escape') ? [operand(cursor)] : []))
+    const pattern = parseOperation(cursor, 0)
+    return callExpression(
+      cursor,
+      position,
+      like,
+      left,
+      pattern,
+      ...(cursor.accept('escape') ? [parseOperand(cursor)] : []),
+    )
   }
   if (!cursor.accept('between')) return null
-  const low = operation(cursor, 0)
+  const low = parseOperation(cursor, 0)
   cursor.expect('and', 'where total between 10 and 20')
-  const high = operation(cursor, 0)
-  return call(
+  const high = parseOperation(cursor, 0)
+  return callExpression(
     cursor,
     position,
     'and',
-    call(cursor, position, '>=', left, low),
-    call(cursor, position, '<=', left, high),
+    callExpression(cursor, position, '>=', left, low),
+    callExpression(cursor, position, '<=', left, high),
   )
 }
 
-function operation(cursor: Cursor, level: number): Expression {
+function parseOperation(cursor: Cursor, level: number): Expression {
   const operators = PRECEDENCE[level]
-  return operators === undefined ? sign(cursor) : leftAssociative(cursor, operators, () => operation(cursor, level + 1))
+  return operators === undefined
+    ? sign(cursor)
+    : leftAssociative(cursor, operators, () => parseOperation(cursor, level + 1))
 }
 
 function sign(cursor: Cursor): Expression {
   const { at } = cursor.next
-  if (!cursor.accept('-')) return suffixes(cursor)
+  if (!cursor.accept('-')) return parseSuffixes(cursor)
   const operand = cursor.nested(() => sign(cursor))
   if (operand.type === 'value' && isNumber(operand.value)) {
     return { ...operand, value: negative(operand.value), at, text: cursor.query.slice(at, cursor.end) }
   }
-  return call(cursor, at, 'negative', operand)
+  return callExpression(cursor, at, 'negative', operand)
 }
 
 /** `total::number`, `address->city`, `items[1].product` */
-function suffixes(cursor: Cursor): Expression {
+function parseSuffixes(cursor: Cursor): Expression {
   const { at } = cursor.next
   const example = 'customer->address->city, items[1]->product'
-  let node = operand(cursor)
+  let node = parseOperand(cursor)
   for (;;) {
     if (cursor.accept('::')) {
-      node = cast(cursor, at, node)
+      node = castExpression(cursor, at, node)
     } else if (!cursor.isAt('*', 1) && (cursor.accept('->') || cursor.accept('.'))) {
       const names = [cursor.identifier('a field', example)]
       node = callNode(cursor, at, { name: '->', args: [node], names })
     } else if (cursor.accept('[')) {
       const index = expression(cursor)
       cursor.expect(']', example)
-      node = call(cursor, at, '[]', node, index)
+      node = callExpression(cursor, at, '[]', node, index)
     } else {
       return node
     }
   }
 }
 
-function operand(cursor: Cursor): Expression {
+function parseOperand(cursor: Cursor): Expression {
   const { next } = cursor
   const { at, type, text } = next
   const word = type === 'word' ? text.toLowerCase() : ''
@@ -131,22 +140,22 @@ function operand(cursor: Cursor): Expression {
     cursor.expect(')', 'select (total + 1) * 2 from orders')
     return checkSize({ ...inner, at, text: cursor.query.slice(at, cursor.end) })
   }
-  if (type === 'text') return value(cursor, cursor.take().text, at)
+  if (type === 'text') return literalExpression(cursor, cursor.take().text, at)
   if (type === 'number') return numberOrDuration(cursor)
   if (word === 'interval') return timeSpan(cursor)
   if (TIME_TYPES.has(word) && /^\s*'/.test(cursor.query.slice(next.end))) return timeLiteral(cursor)
   if (CONSTANTS.has(word)) {
     cursor.take()
-    return value(cursor, CONSTANTS.get(word)!, at)
+    return literalExpression(cursor, CONSTANTS.get(word)!, at)
   }
-  if (word === 'case') return cases(cursor)
-  if (cursor.accept('array', '[')) return call(cursor, at, 'array', ...list(cursor, ']'))
-  if (cursor.accept('struct', '(')) return struct(cursor, at)
-  if (cursor.accept('map', '(')) return map(cursor, at)
+  if (word === 'case') return parseCase(cursor)
+  if (cursor.accept('array', '[')) return callExpression(cursor, at, 'array', ...list(cursor, ']'))
+  if (cursor.accept('struct', '(')) return parseStruct(cursor, at)
+  if (cursor.accept('map', '(')) return parseMap(cursor, at)
   if (type === 'word' && word !== 'select' && cursor.isAt('(', 1)) return functionCall(cursor)
   const isClause = RESERVED_WORDS.has(word) || cursor.isAt('by', 1)
   if ((type !== 'word' && type !== 'name') || isClause) return cursor.fail('an expression', EXAMPLE)
-  return column(cursor)
+  return parseColumn(cursor)
 }
 
 function numberOrDuration(cursor: Cursor): Expression {
@@ -156,7 +165,7 @@ function numberOrDuration(cursor: Cursor): Expression {
   const ahead = cursor.query.slice(cursor.next.end).match(/^\s+([a-z]+)/i)?.[1]
   if (ahead !== undefined && unitMs(ahead) !== undefined) return timeSpan(cursor)
   cursor.take()
-  return value(cursor, number, at, literalType(text))
+  return literalExpression(cursor, number, at, literalType(text))
 }
 
 /** The type of an unsigned numeric literal. */
@@ -167,7 +176,7 @@ export function literalType(text: string): SqlType {
   return unscaled < 2n ** 31n ? INTEGER : BIGINT
 }
 
-function struct(cursor: Cursor, position: number): Expression {
+function parseStruct(cursor: Cursor, position: number): Expression {
   const example = "struct(name := 'Ann', age := 30)"
   const names: Name[] = []
   const args = cursor.isAt(')')
@@ -181,7 +190,7 @@ function struct(cursor: Cursor, position: number): Expression {
   return callNode(cursor, position, { name: 'struct', args, names })
 }
 
-function map(cursor: Cursor, position: number): Expression {
+function parseMap(cursor: Cursor, position: number): Expression {
   const example = "map('EU' := 1, 'US' := 2)"
   const entry = (): Expression[] => {
     const key = expression(cursor)
@@ -190,11 +199,11 @@ function map(cursor: Cursor, position: number): Expression {
   }
   const args = cursor.isAt(')') ? [] : cursor.list(entry).flat()
   cursor.expect(')', example)
-  return call(cursor, position, 'map', ...args)
+  return callExpression(cursor, position, 'map', ...args)
 }
 
 /** An expression, or a lambda: `x => x + 1`, `(sum, x) => sum + x`. */
-function argument(cursor: Cursor): Expression {
+function parseArgument(cursor: Cursor): Expression {
   const { at } = cursor.next
   const hasBrackets = cursor.isAt('(') && [3, 5, 7].some((end) => cursor.isAt(')', end - 1) && cursor.isAt('=>', end))
   if (!hasBrackets && !cursor.isAt('=>', 1)) return expression(cursor)
@@ -214,7 +223,7 @@ function timeLiteral(cursor: Cursor): Expression {
     throw new SqlError(`'${text}' is not a valid time. Example: '2026-03-01 10:00:00'`, at)
   }
   const to = { kind: type.toUpperCase() as 'TIME' }
-  return callNode(cursor, at, { name: 'cast', args: [value(cursor, text, at)], to })
+  return callNode(cursor, at, { name: 'cast', args: [literalExpression(cursor, text, at)], to })
 }
 
 function timeSpan(cursor: Cursor): Expression {
@@ -224,21 +233,21 @@ function timeSpan(cursor: Cursor): Expression {
 }
 
 /** `case when total > 100 then 'large' else 'small' end`, also `case region when 'EU' then ...` */
-function cases(cursor: Cursor): Expression {
+function parseCase(cursor: Cursor): Expression {
   const example = "case when total > 100 then 'large' else 'small' end"
   const { at } = cursor.take()
   const subject = cursor.isAt('when') ? null : expression(cursor)
   const parts: Expression[] = []
   while (cursor.accept('when')) {
     const condition = expression(cursor)
-    parts.push(subject === null ? condition : call(cursor, condition.at, '=', subject, condition))
+    parts.push(subject === null ? condition : callExpression(cursor, condition.at, '=', subject, condition))
     cursor.expect('then', example)
     parts.push(expression(cursor))
   }
   if (parts.length === 0) cursor.fail('"when"', example)
   if (cursor.accept('else')) parts.push(expression(cursor))
   cursor.expect('end', example)
-  return call(cursor, at, 'case', ...parts)
+  return callExpression(cursor, at, 'case', ...parts)
 }
 
 function functionCall(cursor: Cursor): Expression {
@@ -248,44 +257,46 @@ function functionCall(cursor: Cursor): Expression {
   if (name === 'cast') {
     const inner = expression(cursor)
     cursor.expect('as', 'cast(total as number)')
-    const node = cast(cursor, at, inner)
+    const node = castExpression(cursor, at, inner)
     cursor.expect(')', 'cast(total as number)')
     return checkSize({ ...node, text: cursor.query.slice(at, cursor.end) })
   }
   if (name === 'extract') {
-    const unit = value(cursor, cursor.name('a unit of time', 'extract(hour from _time)'))
+    const unit = literalExpression(cursor, cursor.name('a unit of time', 'extract(hour from _time)'))
     cursor.expect('from', 'extract(hour from _time)')
-    return call(cursor, at, 'date_part', unit, ...list(cursor))
+    return callExpression(cursor, at, 'date_part', unit, ...list(cursor))
   }
-  if (name === 'cube_explode') return call(cursor, at, 'explode', call(cursor, at, 'cube of', ...list(cursor)))
+  if (name === 'cube_explode') {
+    return callExpression(cursor, at, 'explode', callExpression(cursor, at, 'cube of', ...list(cursor)))
+  }
   if (TAKES_UNIT.has(name)) {
-    const unit = value(cursor, cursor.name('a unit of time', `${name}(days, 1, ...)`))
+    const unit = literalExpression(cursor, cursor.name('a unit of time', `${name}(days, 1, ...)`))
     cursor.expect(',', `${name}(days, 1, ...)`)
-    return call(cursor, at, name, unit, ...list(cursor))
+    return callExpression(cursor, at, name, unit, ...list(cursor))
   }
   if (cursor.accept('*')) {
     cursor.expect(')', 'select count(*) from orders')
-    return call(cursor, at, name)
+    return callExpression(cursor, at, name)
   }
   const isDistinct = cursor.accept('distinct')
   return checkSize({ type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) })
 }
 
 /** Parses the target type. */
-function cast(cursor: Cursor, position: number, inner: Expression): Expression {
+function castExpression(cursor: Cursor, position: number, inner: Expression): Expression {
   return callNode(cursor, position, { name: 'cast', args: [inner], to: sqlType(cursor) })
 }
 
 /** Parses the arguments up to the closing bracket. */
 function list(cursor: Cursor, end = ')'): Expression[] {
-  const items = cursor.isAt(end) ? [] : cursor.list(argument)
+  const items = cursor.isAt(end) ? [] : cursor.list(parseArgument)
   cursor.expect(end, end === ')' ? 'round(total, 2)' : 'array[1, 2]')
   return items
 }
 
 const MAX_PATH_LENGTH = 100
 
-function column(cursor: Cursor): ColumnExpression {
+function parseColumn(cursor: Cursor): ColumnExpression {
   const { at, type, text } = cursor.take()
   const path: [string, ...string[]] = [text]
   while (cursor.accept('.')) path.push(cursor.name('a field', 'customer.address.city'))
@@ -299,20 +310,20 @@ function leftAssociative(cursor: Cursor, operators: readonly string[], next: () 
   for (;;) {
     const operator = operators.find((candidate) => cursor.accept(candidate))
     if (operator === undefined) return left
-    left = call(cursor, at, operator, left, next())
+    left = callExpression(cursor, at, operator, left, next())
   }
 }
 
 function negateIf(cursor: Cursor, isNegated: boolean, test: Expression): Expression {
-  return isNegated ? call(cursor, test.at, 'not', test) : test
+  return isNegated ? callExpression(cursor, test.at, 'not', test) : test
 }
 
-function value(cursor: Cursor, value: Value, position = cursor.end, type?: SqlType): Expression {
+function literalExpression(cursor: Cursor, value: Value, position = cursor.end, type?: SqlType): Expression {
   const of = type ?? (value === null ? ANY : typeof value === 'string' ? STRING : BOOLEAN)
   return { type: 'value', value, of, at: position, text: cursor.query.slice(position, cursor.end) }
 }
 
-function call(cursor: Cursor, position: number, name: string, ...args: readonly Expression[]): Expression {
+function callExpression(cursor: Cursor, position: number, name: string, ...args: readonly Expression[]): Expression {
   return callNode(cursor, position, { name, args })
 }
 

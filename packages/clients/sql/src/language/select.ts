@@ -27,9 +27,9 @@ const CLAUSE_KEYWORDS = new Set(
 export function select(cursor: Cursor): Select {
   cursor.expect('select', EXAMPLE)
   const isDistinct = cursor.accept('distinct')
-  const items = cursor.list(item)
+  const items = cursor.list(parseSelectItem)
   cursor.expect('from', EXAMPLE)
-  const from = source(cursor)
+  const from = parseSource(cursor)
   const start = parseStart(cursor)
   const joins = parseJoins(cursor)
   const clauses = parseClauses(cursor)
@@ -133,8 +133,8 @@ function parseClauses(cursor: Cursor): Clauses {
     else if (acceptClause('group', 'by')) clauses.groupBy = keyExpressions(cursor)
     else if (acceptClause('partition', 'by')) clauses.partitionBy = keyExpressions(cursor)
     else if (acceptClause('having')) clauses.having = expression(cursor)
-    else if (acceptClause('order', 'by')) clauses.orderBy = cursor.list(order)
-    else if (acceptClause('limit')) clauses.limit = limit(cursor)
+    else if (acceptClause('order', 'by')) clauses.orderBy = cursor.list(parseOrderItem)
+    else if (acceptClause('limit')) clauses.limit = parseLimit(cursor)
     else if (acceptClause('emit', 'final')) clauses.emit = 'final'
     else if (acceptClause('emit', 'changes')) clauses.emit = 'changes'
     else return clauses
@@ -148,14 +148,14 @@ function keyExpressions(cursor: Cursor): Expression[] {
   return expressions
 }
 
-function order(cursor: Cursor): Order {
+function parseOrderItem(cursor: Cursor): Order {
   const value = expression(cursor)
   const isDescending = cursor.accept('desc')
   if (!isDescending) cursor.accept('asc')
   return { expression: value, isDescending }
 }
 
-function item(cursor: Cursor): SelectItem | Star {
+function parseSelectItem(cursor: Cursor): SelectItem | Star {
   const { at } = cursor.next
   if (cursor.accept('*')) return { source: null, struct: null, at }
   if (cursor.isAt('.', 1) && cursor.isAt('*', 2)) {
@@ -174,7 +174,7 @@ function parseAlias(cursor: Cursor, example: string): Name | null {
   return cursor.accept('as') || isName ? cursor.identifier('a name', example) : null
 }
 
-function source(cursor: Cursor): SourceName {
+function parseSource(cursor: Cursor): SourceName {
   const isTable = cursor.accept('table')
   const name = sourceName(cursor)
   return { name, alias: parseAlias(cursor, 'from orders as o') ?? name, isTable }
@@ -188,7 +188,7 @@ function parseJoins(cursor: Cursor): Join[] {
     )
     if (outer === undefined && !cursor.accept('inner', 'join') && !cursor.accept('join')) return joins
     if (joins.length === MAX_JOINS) throw new SqlError(`the query has more than ${MAX_JOINS} joins`, cursor.next.at)
-    const joined = source(cursor)
+    const joined = parseSource(cursor)
     const within = cursor.accept('within') ? parseWithin(cursor) : null
     cursor.expect('on', JOIN_EXAMPLE)
     joins.push({ source: joined, type: outer ?? 'inner', within, on: expression(cursor) })
@@ -226,7 +226,7 @@ function parseStart(cursor: Cursor): Start | null {
   return { agoMs }
 }
 
-function limit(cursor: Cursor): number {
+function parseLimit(cursor: Cursor): number {
   const { at } = cursor.next
   const count = cursor.number('a number', 'limit 10')
   if (!Number.isInteger(count) || count < 1) throw new SqlError('LIMIT must be a positive integer', at)

@@ -96,8 +96,8 @@ function parseBody(cursor: Cursor): StatementBody {
   if (cursor.isAt('select')) return { type: 'select', select: select(cursor) }
   rejectUnsupported(cursor)
   if (cursor.accept('create')) return create(cursor)
-  if (cursor.accept('insert', 'into')) return insert(cursor)
-  if (cursor.accept('show') || cursor.accept('list')) return show(cursor)
+  if (cursor.accept('insert', 'into')) return parseInsert(cursor)
+  if (cursor.accept('show') || cursor.accept('list')) return parseShow(cursor)
   if (cursor.accept('drop')) {
     const kind = parseSourceKind(cursor, 'drop table sales')
     const ifExists = cursor.accept('if', 'exists')
@@ -143,7 +143,7 @@ function rejectUnsupported(cursor: Cursor): void {
   throw new SqlError(`ksqlDB's statement "${words}" is not supported${advice ? `. ${advice}` : ''}`, cursor.next.at)
 }
 
-function show(cursor: Cursor): StatementBody {
+function parseShow(cursor: Cursor): StatementBody {
   const all = ['streams', 'tables', 'topics', 'all topics', 'queries', 'functions'] as const
   const what = all.find((keyword) => cursor.accept(...keyword.split(' ')))
   if (what === undefined) return cursor.fail(all.map((keyword) => `"${keyword}"`).join(' or '), 'show topics')
@@ -163,7 +163,7 @@ function create(cursor: Cursor): Create {
   const kind = parseSourceKind(cursor, CREATE_EXAMPLE)
   const ifExists = cursor.accept('if', 'not', 'exists') ? 'skip' : replaces ? 'replace' : 'fail'
   const name = sourceName(cursor)
-  const columns = cursor.accept('(') ? inBrackets(cursor, CREATE_EXAMPLE, () => column(cursor, kind)) : []
+  const columns = cursor.accept('(') ? inBrackets(cursor, CREATE_EXAMPLE, () => parseColumn(cursor, kind)) : []
   const properties = parseProperties(cursor)
   const hasQuery = columns.length === 0 && !isReadOnly && cursor.accept('as')
   return {
@@ -178,7 +178,7 @@ function create(cursor: Cursor): Create {
   }
 }
 
-function column(cursor: Cursor, kind: SourceKind): ColumnDefinition {
+function parseColumn(cursor: Cursor, kind: SourceKind): ColumnDefinition {
   const name = declaredName(cursor.identifier('the name of a column', CREATE_EXAMPLE))
   const type = sqlType(cursor)
   const { at } = cursor.next
@@ -212,7 +212,7 @@ function parseProperties(cursor: Cursor): Properties {
   return Object.fromEntries(inBrackets(cursor, CREATE_EXAMPLE, property))
 }
 
-function insert(cursor: Cursor): StatementBody {
+function parseInsert(cursor: Cursor): StatementBody {
   const name = sourceName(cursor)
   if (cursor.isAt('with') || cursor.isAt('select')) {
     return { type: 'insert select', name, properties: parseProperties(cursor), select: select(cursor) }

@@ -24,7 +24,7 @@ const PATTERNS: readonly [Token['type'], RegExp][] = [
 
 export function tokenize(query: string, maxTokens: number = Infinity): Token[] {
   const tokens: Token[] = []
-  for (let at = skip(query, 0); at < query.length; at = skip(query, tokens.at(-1)!.end)) {
+  for (let at = skipTrivia(query, 0); at < query.length; at = skipTrivia(query, tokens.at(-1)!.end)) {
     if (tokens.length === maxTokens) throw new SqlError(`the script exceeds ${maxTokens} tokens. Split it`, at)
     tokens.push(tokenAt(query, at))
   }
@@ -32,7 +32,7 @@ export function tokenize(query: string, maxTokens: number = Infinity): Token[] {
   return tokens
 }
 
-function skip(query: string, from: number): number {
+function skipTrivia(query: string, from: number): number {
   for (let at = from; ; ) {
     SPACE.lastIndex = at
     if (SPACE.test(query)) {

@@ -31,7 +31,7 @@ export function operator<Input>(
   args: readonly CompiledExpression<Input>[],
 ): CompiledExpression<Input> {
   const [left, right] = args as [CompiledExpression<Input>, CompiledExpression<Input>]
-  if (Object.hasOwn(COMPARISONS, call.name)) return comparison(call, left, args.slice(1))
+  if (Object.hasOwn(COMPARISONS, call.name)) return compileComparison(call, left, args.slice(1))
   if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING')) {
     return compileCall(call, args, CONCAT)
   }
@@ -40,7 +40,7 @@ export function operator<Input>(
 }
 
 /** As in ksqlDB, a comparison with null is false. `in` has several right operands. */
-function comparison<Input>(
+function compileComparison<Input>(
   call: CallExpression,
   left: CompiledExpression<Input>,
   others: readonly CompiledExpression<Input>[],

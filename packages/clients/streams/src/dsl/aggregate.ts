@@ -30,7 +30,7 @@ export function reducing<K, V>(reducer: (old: V, value: V) => Awaitable<V>): Agg
 }
 
 /** A record cache forwards the results itself, so it must see every update at once. */
-function batched<K, A>(
+function batchedState<K, A>(
   context: ProcessorContext,
   { cache }: CachingStore<A>,
   options: MiniBatchOptions | undefined,
@@ -49,7 +49,7 @@ export function aggregate<K, V, A>(
   return (context) => {
     const store = context.store<KeyValueStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    const state = batched<K, A>(context, store, miniBatch, {
+    const state = batchedState<K, A>(context, store, miniBatch, {
       get: (key) => store.get(key),
       put: (key, _start, value, timestamp, cause) => void store.update(key, value, timestamp, cause),
     })
@@ -83,7 +83,10 @@ export function aggregateWindows<K, V, A>(
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
     const forward = forwarder(context, store)
-    const state = batched<K, A>(context, store, miniBatch, { get: store.fetch.bind(store), put: store.put.bind(store) })
+    const state = batchedState<K, A>(context, store, miniBatch, {
+      get: store.fetch.bind(store),
+      put: store.put.bind(store),
+    })
     const timeOf = latenessClock(context.watermarkOf(storeName))
     const update = (record: StreamRecord<K, V>, window: Window): void => {
       const { key, value, timestamp } = record

@@ -40,7 +40,7 @@ export function joinForeignKey<K, V, F, O, R>(
   const hash = steps.hashWith(left.serdes.value, requests)
   const subscribe = steps.subscribe(foreignKeyOf, { key: right.serdes.key, topic: requests }, hash, isLeft)
   const registration = named('-subscription-registration-processor', `${PREFIX}SUBSCRIPTION-REGISTRATION-`)
-  const subscribing = graph.add(step(registration, subscribe, [left.node]))
+  const subscribing = graph.add(processorNode(registration, subscribe, [left.node]))
   const requested = throughTopic(graph, {
     topic: requests,
     serdes: { key: right.serdes.key, value: subscriptions } as KeyValueSerdes<unknown, unknown>,
@@ -52,13 +52,15 @@ export function joinForeignKey<K, V, F, O, R>(
   const storeName = named('-subscription-store', `${PREFIX}SUBSCRIPTION-STATE-STORE-`)
   const store = subscriptionStore(storeName, { key: right.serdes.key, value: subscriptions }, left.serdes)
   const receive = named('-subscription-receive', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
-  const receiving = graph.add(step(receive, steps.storeSubscriptions(storeName), [requested], [store]))
+  const receiving = graph.add(processorNode(receive, steps.storeSubscriptions(storeName), [requested], [store]))
   const subscriptionJoin = named('-subscription-join-foreign', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
   const responding = graph.add(
     joinStep(subscriptionJoin, steps.respondToSubscription(right.view), receiving, right.view),
   )
   const notifySubscribers = named('-foreign-join-subscription', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
-  const changing = graph.add(step(notifySubscribers, steps.notifySubscribers(storeName), [right.node], [store]))
+  const changing = graph.add(
+    processorNode(notifySubscribers, steps.notifySubscribers(storeName), [right.node], [store]),
+  )
 
   const responseSource = throughTopic(graph, {
     topic: `${named('-subscription-response', `${PREFIX}SUBSCRIPTION-RESPONSE-`)}-topic`,
@@ -78,7 +80,7 @@ export function joinForeignKey<K, V, F, O, R>(
   return sourceTable(graph, { ...options, name, parent, store: result, isStored: options.store !== undefined, serdes })
 }
 
-function step(
+function processorNode(
   name: string,
   supplier: ProcessorSupplier,
   parents: readonly GraphNode[],

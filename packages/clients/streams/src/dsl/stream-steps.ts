@@ -15,7 +15,7 @@ export function allOf<T>(results: readonly Awaitable<T>[]): Awaitable<T[]> {
 type AnyRecord = StreamRecord<unknown, unknown>
 
 /** Calls a user function. `emit` forwards the records that it derives from the result. */
-function step<K, V, R>(
+function statelessProcessor<K, V, R>(
   work: (key: K, value: V) => Awaitable<R>,
   emit: (result: R, record: AnyRecord, forward: Step) => void,
 ): ProcessorSupplier {
@@ -32,32 +32,32 @@ export function filter<K, V>(
   predicate: (key: K, value: V) => Awaitable<boolean>,
   expected: boolean,
 ): ProcessorSupplier {
-  return step(predicate, (result, record, forward) => {
+  return statelessProcessor(predicate, (result, record, forward) => {
     if (Boolean(result) === expected) forward(record)
   })
 }
 
 export function map<K, V>(mapper: (key: K, value: V) => Awaitable<readonly [unknown, unknown]>): ProcessorSupplier {
-  return step(mapper, ([key, value], record, forward) => forward({ ...record, key, value }))
+  return statelessProcessor(mapper, ([key, value], record, forward) => forward({ ...record, key, value }))
 }
 
 export function flatMap<K, V>(
   mapper: (key: K, value: V) => Awaitable<Iterable<readonly [unknown, unknown]>>,
 ): ProcessorSupplier {
-  return step(mapper, (results, record, forward) => {
+  return statelessProcessor(mapper, (results, record, forward) => {
     for (const [key, value] of toArray(results)) forward({ ...record, key, value })
   })
 }
 
 export function mapValues<K, V>(mapper: (value: V, key: K) => unknown): ProcessorSupplier {
-  return step(
+  return statelessProcessor(
     (key: K, value: V) => mapper(value, key),
     (value, record, forward) => forward({ ...record, value }),
   )
 }
 
 export function flatMapValues<K, V>(mapper: (value: V, key: K) => Awaitable<Iterable<unknown>>): ProcessorSupplier {
-  return step(
+  return statelessProcessor(
     (key: K, value: V) => mapper(value, key),
     (values, record, forward) => {
       for (const value of toArray(values)) forward({ ...record, value })
@@ -72,11 +72,11 @@ function toArray<T>(items: Iterable<T>): readonly T[] {
 
 /** Calls the function, and then passes the record on. */
 export function peek<K, V>(action: (key: K, value: V) => unknown): ProcessorSupplier {
-  return step(action, (_result, record, forward) => forward(record))
+  return statelessProcessor(action, (_result, record, forward) => forward(record))
 }
 
 export const passThrough: ProcessorSupplier = ({ forward }) => forward
 
 export function selectKey<K, V>(selector: (key: K, value: V) => unknown): ProcessorSupplier {
-  return step(selector, (key, record, forward) => forward({ ...record, key }))
+  return statelessProcessor(selector, (key, record, forward) => forward({ ...record, key }))
 }

@@ -16,12 +16,12 @@ interface QueryRequest {
 
 export function queryApp(queries: Queries): App {
   const app = createApi({
-    onError: (error) => json(statusOf(error), { message: error.message }),
+    onError: (error) => jsonResponse(statusOf(error), { message: error.message }),
     notFound: 'not found. List stores at /stores',
     notAllowed: 'state stores are read-only: use GET',
   })
   const get = (path: string, run: (call: QueryRequest) => unknown): void => {
-    app.get(path, async (c) => json(200, await run(parseRequest(queries, c))))
+    app.get(path, async (c) => jsonResponse(200, await run(parseRequest(queries, c))))
   }
   get('/stores', () => queries.stores)
   get('/stores/:store', (call) => find(call, null))
@@ -90,7 +90,7 @@ function statusOf(error: Error): number {
   return error instanceof StreamsError ? 503 : 500
 }
 
-function json(status: number, body: unknown): Response {
+function jsonResponse(status: number, body: unknown): Response {
   const text = JSON.stringify(body, (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value))
   return respond(status, 'application/json', text)
 }

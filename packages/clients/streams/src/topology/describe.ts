@@ -23,22 +23,22 @@ function subTopology({ id, nodes, isGlobal }: SubTopology): string {
   for (const description of described.values()) {
     for (const parent of description.node.parents) {
       const before = described.get(parent)!
-      insert(description.predecessors, before)
-      insert(before.successors, description)
-      grow(before, description.size)
+      insertSorted(description.predecessors, before)
+      insertSorted(before.successors, description)
+      increaseSize(before, description.size)
     }
   }
   if (isGlobal) {
-    const [source, processor] = nodes.map(({ name }) => text(described.get(name)!))
+    const [source, processor] = nodes.map(({ name }) => formatNode(described.get(name)!))
     return `  Sub-topology: ${id} for global store (will not generate tasks)\n    ${source}\n    ${processor}\n`
   }
-  const lines = [...described.values()].sort(compare).map((node) => `    ${text(node)}\n`)
+  const lines = [...described.values()].sort(compare).map((node) => `    ${formatNode(node)}\n`)
   return `  Sub-topology: ${id}\n${lines.join('')}\n`
 }
 
-function text({ node, predecessors, successors }: NodeDescription): string {
-  const next = `\n      --> ${names(successors)}`
-  const previous = `\n      <-- ${names(predecessors)}`
+function formatNode({ node, predecessors, successors }: NodeDescription): string {
+  const next = `\n      --> ${formatNames(successors)}`
+  const previous = `\n      <-- ${formatNames(predecessors)}`
   if (node.type === 'source') {
     return `Source: ${node.name} (topics: ${node.pattern?.source ?? `[${hashOrder(node.topics).join(', ')}]`})${next}`
   }
@@ -50,17 +50,17 @@ function text({ node, predecessors, successors }: NodeDescription): string {
   return `Processor: ${node.name} (stores: [${hashOrder([...node.stores]).join(', ')}])${next}${previous}`
 }
 
-function names(nodes: readonly NodeDescription[]): string {
+function formatNames(nodes: readonly NodeDescription[]): string {
   return nodes.length === 0 ? 'none' : nodes.map(({ node }) => node.name).join(', ')
 }
 
-function grow(node: NodeDescription, by: number): void {
+function increaseSize(node: NodeDescription, by: number): void {
   node.size += by
-  for (const before of node.predecessors) grow(before, by)
+  for (const before of node.predecessors) increaseSize(before, by)
 }
 
 /** Java sorts neighbours while it still counts sizes, so their order depends on the sizes at that time. */
-function insert(sorted: NodeDescription[], node: NodeDescription): void {
+function insertSorted(sorted: NodeDescription[], node: NodeDescription): void {
   const index = sorted.findIndex((other) => compare(node, other) < 0)
   sorted.splice(index < 0 ? sorted.length : index, 0, node)
 }

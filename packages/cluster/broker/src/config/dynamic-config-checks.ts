@@ -52,9 +52,11 @@ export function checkDynamicChange(
     if (value !== null) throw ConfigError.invalid(name, value, 'this broker cannot load Java classes.')
   }
   const reporters = splitList(changed('metric.reporters')).filter((name) => name !== JMX_REPORTER)
-  require(reporters.length ===
-    0, `metric.reporters can only name ${JMX_REPORTER}: this broker cannot load Java classes`)
-  for (const name of THREAD_POOL_CONFIGS) checkPool(name, number(before, name), number(after, name))
+  requireConfig(
+    reporters.length === 0,
+    `metric.reporters can only name ${JMX_REPORTER}: this broker cannot load Java classes`,
+  )
+  for (const name of THREAD_POOL_CONFIGS) checkPool(name, numericConfig(before, name), numericConfig(after, name))
   checkCleaner(after)
   checkLogTimes(after)
   checkLocalRetention(after, 'ms')
@@ -62,7 +64,7 @@ export function checkDynamicChange(
   checkConnections(after)
   checkListeners(after, changed)
   const unknown = splitList(changed('cordoned.log.dirs')).filter((dir) => dir !== '*' && !logDirs.includes(dir))
-  require(unknown.length === 0, `cordoned.log.dirs contains ${unknown.join(', ')}, which is not in log.dirs`)
+  requireConfig(unknown.length === 0, `cordoned.log.dirs contains ${unknown.join(', ')}, which is not in log.dirs`)
 }
 
 /**
@@ -86,46 +88,63 @@ export function checkDynamicListeners(before: BrokerConfigValues, after: BrokerC
 }
 
 function checkCleaner(after: BrokerConfigValues): void {
-  const threads = number(after, 'log.cleaner.threads')
-  require(threads > 0, 'log.cleaner.threads must be at least 1')
-  const perThread = Math.trunc(number(after, 'log.cleaner.dedupe.buffer.size') / threads)
-  require(perThread >
-    MIN_DEDUPE_BYTES_PER_THREAD, 'log.cleaner.dedupe.buffer.size must be more than 1 MiB for each of log.cleaner.threads')
+  const threads = numericConfig(after, 'log.cleaner.threads')
+  requireConfig(threads > 0, 'log.cleaner.threads must be at least 1')
+  const perThread = Math.trunc(numericConfig(after, 'log.cleaner.dedupe.buffer.size') / threads)
+  requireConfig(
+    perThread > MIN_DEDUPE_BYTES_PER_THREAD,
+    'log.cleaner.dedupe.buffer.size must be more than 1 MiB for each of log.cleaner.threads',
+  )
 }
 
 function checkLogTimes(after: BrokerConfigValues): void {
-  require(atLeast(after, 'log.roll.ms', 1), 'log.roll.ms must be at least 1')
-  require(atLeast(after, 'log.roll.jitter.ms', 0), 'log.roll.jitter.ms must be at least 0')
+  requireConfig(atLeast(after, 'log.roll.ms', 1), 'log.roll.ms must be at least 1')
+  requireConfig(atLeast(after, 'log.roll.jitter.ms', 0), 'log.roll.jitter.ms must be at least 0')
   const retention = after.brokerValue('log.retention.ms')
-  require(retention === null || Number(retention) !== 0, 'log.retention.ms must be at least 1, or -1 for no limit')
+  requireConfig(
+    retention === null || Number(retention) !== 0,
+    'log.retention.ms must be at least 1, or -1 for no limit',
+  )
 }
 
 function checkConnections(after: BrokerConfigValues): void {
   for (const name of ['max.connections', 'max.connection.creation.rate']) {
-    require(number(after, name) > 0, `${name} must be at least 1`)
+    requireConfig(numericConfig(after, name) > 0, `${name} must be at least 1`)
   }
   const name = 'max.connections.per.ip.overrides'
   const overrides = splitList(after.brokerValue(name))
-  require(number(after, 'max.connections.per.ip') > 0 ||
-    overrides.length > 0, `max.connections.per.ip can be 0 only if ${name} allows some addresses`)
+  requireConfig(
+    numericConfig(after, 'max.connections.per.ip') > 0 || overrides.length > 0,
+    `max.connections.per.ip can be 0 only if ${name} allows some addresses`,
+  )
   const invalid = overrides.find((pair) => !/:\s*[+-]?\d+$/.test(pair))
-  require(invalid === undefined, `${name} must be a comma-separated list of ADDRESS:NUMBER; invalid entry: ${invalid}`)
+  requireConfig(
+    invalid === undefined,
+    `${name} must be a comma-separated list of ADDRESS:NUMBER; invalid entry: ${invalid}`,
+  )
   parseConnectionOverrides(overrides.join(','))
 }
 
 function checkListeners(after: BrokerConfigValues, changed: (name: string) => string | null): void {
   const map = 'listener.security.protocol.map'
   const pair = splitList(changed(map)).find((each) => !each.includes(':'))
-  require(pair === undefined, `${map} must be a comma-separated list of LISTENER:PROTOCOL; invalid entry: ${pair}`)
+  requireConfig(
+    pair === undefined,
+    `${map} must be a comma-separated list of LISTENER:PROTOCOL; invalid entry: ${pair}`,
+  )
   const listeners = splitList(changed('listeners'))
   if (listeners.length === 0) return
   const invalid = listeners.find((listener) => !/^[^:/]+:\/\/\[?[^\]/]*\]?:-?\d+$/.test(listener))
-  require(invalid ===
-    undefined, `listeners must be a comma-separated list of NAME://HOST:PORT; invalid entry: ${invalid}`)
+  requireConfig(
+    invalid === undefined,
+    `listeners must be a comma-separated list of NAME://HOST:PORT; invalid entry: ${invalid}`,
+  )
   const names = listeners.map((listener) => listener.slice(0, listener.indexOf(':')))
   const missing = splitList(after.brokerValue('controller.listener.names')).filter((name) => !names.includes(name))
-  require(missing.length ===
-    0, `listeners must include ${missing.join(', ')}, which is listed in controller.listener.names`)
+  requireConfig(
+    missing.length === 0,
+    `listeners must include ${missing.join(', ')}, which is listed in controller.listener.names`,
+  )
 }
 
 /** Like Kafka, allow only small steps, so that a single mistake cannot stop a broker. */
@@ -133,9 +152,10 @@ function checkPool(name: string, before: number, after: number): void {
   if (after === before) return
   const min = Math.max(1, Math.trunc(before / 2))
   const max = before * 2
-  require(after >= min &&
-    after <=
-      max, `${name} cannot change from ${before} to ${after} in one step: the new value must be between ${min} and ${max}`)
+  requireConfig(
+    after >= min && after <= max,
+    `${name} cannot change from ${before} to ${after} in one step: the new value must be between ${min} and ${max}`,
+  )
 }
 
 /** Local retention must not exceed total retention (KIP-405). */
@@ -143,13 +163,15 @@ function checkLocalRetention(after: BrokerConfigValues, unit: 'ms' | 'bytes'): v
   const totalName = `log.retention.${unit}`
   const localName = `log.local.retention.${unit}`
   const lagName = `log.remote.copy.lag.${unit}`
-  const total = unit === 'ms' ? retentionMs(after) : number(after, totalName)
-  const local = number(after, localName)
+  const total = unit === 'ms' ? retentionMs(after) : numericConfig(after, totalName)
+  const local = numericConfig(after, localName)
   const isWithin = local === SAME_AS_TOTAL || (local !== UNLIMITED && local <= total)
-  require(total <= UNLIMITED || isWithin, `${localName} must be at most ${total}, the value of ${totalName}`)
+  requireConfig(total <= UNLIMITED || isWithin, `${localName} must be at most ${total}, the value of ${totalName}`)
   const effective = local === SAME_AS_TOTAL ? total : local
-  require(effective <= UNLIMITED ||
-    number(after, lagName) <= effective, `${lagName} must be at most ${effective}, the effective value of ${localName}`)
+  requireConfig(
+    effective <= UNLIMITED || numericConfig(after, lagName) <= effective,
+    `${lagName} must be at most ${effective}, the effective value of ${localName}`,
+  )
 }
 
 /** `log.retention.ms` takes precedence over `.minutes`, and `.minutes` over `.hours`. */
@@ -165,7 +187,7 @@ function retentionMs(values: BrokerConfigValues): number {
   return UNLIMITED
 }
 
-function number(values: BrokerConfigValues, name: string): number {
+function numericConfig(values: BrokerConfigValues, name: string): number {
   return Number(values.brokerValue(name))
 }
 
@@ -175,6 +197,6 @@ function atLeast(values: BrokerConfigValues, name: string, min: number): boolean
   return text === null || Number(text) >= min
 }
 
-function require(condition: boolean, message: string): void {
+function requireConfig(condition: boolean, message: string): void {
   if (!condition) throw new ConfigError(message)
 }

@@ -16,14 +16,14 @@ export const summarizeInOrder: Stage = (work) => {
   if (batchSummaries === null) return null
   const earlier = appendOrder.lastOf(call.connection)
   const needsCodec = request.topicData.some((topic) =>
-    topic.partitionData.some((data) => isCompressed(data) || compresses(logOf(work, topic, data.index))),
+    topic.partitionData.some((data) => isCompressed(data) || topicCompresses(logOf(work, topic, data.index))),
   )
   if (earlier === undefined && !needsCodec) return null
   const summaries = new Map<ProduceRequestPartitionProduceData, RecordSummary>()
   work.summaries = summaries
   const waits = earlier === undefined ? [] : [earlier]
   for (const [log, data] of batchesToStore(work)) {
-    if (!isCompressed(data) && !(compresses(log) && nextBatch(data.records!, 0) >= BATCH_HEADER_SIZE)) continue
+    if (!isCompressed(data) && !(topicCompresses(log) && nextBatch(data.records!, 0) >= BATCH_HEADER_SIZE)) continue
     const summary = batchSummaries.summarize(data.records!, log.summaryRules())
     if (summary instanceof Promise) waits.push(summary.then((read) => read !== null && summaries.set(data, read)))
     else summaries.set(data, summary)
@@ -62,7 +62,7 @@ function logOf(work: ProduceWork, topic: ProduceRequestTopicProduceData, index: 
   return work.call.broker.replicas.get(known.id, index)?.log ?? null
 }
 
-function compresses(log: PartitionLog | null): boolean {
+function topicCompresses(log: PartitionLog | null): boolean {
   const type = log?.config.compressionType ?? 'producer'
   return type !== 'producer' && type !== 'uncompressed'
 }

@@ -32,23 +32,23 @@ interface Field {
 
 export function readClientMetrics(data: Buffer): ClientMetric[] {
   const metrics: ClientMetric[] = []
-  for (const resourceMetrics of messages(data, 1)) {
-    const resourceAttributes = messages(resourceMetrics, 1).flatMap((resource) => attributesOf(resource, 1))
-    for (const scope of messages(resourceMetrics, 2)) {
-      for (const metric of messages(scope, 2)) addMetric(metric, resourceAttributes, metrics)
+  for (const resourceMetrics of nestedMessages(data, 1)) {
+    const resourceAttributes = nestedMessages(resourceMetrics, 1).flatMap((resource) => attributesOf(resource, 1))
+    for (const scope of nestedMessages(resourceMetrics, 2)) {
+      for (const metric of nestedMessages(scope, 2)) addMetric(metric, resourceAttributes, metrics)
     }
   }
   return metrics
 }
 
 function addMetric(metric: Buffer, resourceAttributes: readonly Attribute[], metrics: ClientMetric[]): void {
-  const name = messages(metric, 1)[0]?.toString() ?? ''
-  const gauges = messages(metric, 5)
-  const sums = messages(metric, 7)
+  const name = nestedMessages(metric, 1)[0]?.toString() ?? ''
+  const gauges = nestedMessages(metric, 5)
+  const sums = nestedMessages(metric, 7)
   for (const data of [...gauges, ...sums]) {
     const temporality = parseFields(data).find(({ number, type }) => number === 2 && type === VARINT)?.value
     const isDelta = sums.includes(data) && temporality === DELTA_TEMPORALITY
-    for (const point of messages(data, 1)) {
+    for (const point of nestedMessages(data, 1)) {
       const value = numberOf(point)
       if (value === null) continue
       metrics.push({
@@ -73,9 +73,9 @@ function numberOf(point: Buffer): number | null {
 type Attribute = readonly [name: string, value: string]
 
 function attributesOf(message: Buffer, number: number): Attribute[] {
-  return messages(message, number).map((pair) => {
-    const [name] = messages(pair, 1)
-    const [any] = messages(pair, 2)
+  return nestedMessages(message, number).map((pair) => {
+    const [name] = nestedMessages(pair, 1)
+    const [any] = nestedMessages(pair, 2)
     const value = any === undefined ? undefined : parseFields(any)[0]
     const text =
       value === undefined ? '' : value.type === LENGTH_DELIMITED ? value.bytes.toString() : String(value.value)
@@ -84,7 +84,7 @@ function attributesOf(message: Buffer, number: number): Attribute[] {
 }
 
 /** The payloads of all length-delimited fields with this number. */
-function messages(message: Buffer, fieldNumber: number): Buffer[] {
+function nestedMessages(message: Buffer, fieldNumber: number): Buffer[] {
   return parseFields(message).flatMap(({ number, type, bytes }) =>
     number === fieldNumber && type === LENGTH_DELIMITED ? bytes : [],
   )

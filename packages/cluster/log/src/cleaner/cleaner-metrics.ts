@@ -20,7 +20,7 @@ export class CleanerMetrics {
     this.#world = world
     this.#lastRunMs = world.clock.monotonic()
     const { metrics } = world
-    const manager = gauges(metrics, 'LogCleanerManager')
+    const manager = gaugeFactory(metrics, 'LogCleanerManager')
     manager('max-dirty-percent', () => this.#dirtyPercent)
     manager('time-since-last-run-ms', () => world.clock.monotonic() - this.#lastRunMs)
     for (const dir of dirs) {
@@ -28,7 +28,7 @@ export class CleanerMetrics {
       manager('uncleanable-partitions-count', () => uncleanableIn(dir).length, tags)
       manager('uncleanable-bytes', () => uncleanableIn(dir).reduce((sum, log) => sum + log.sizeInBytes, 0), tags)
     }
-    const cleaner = gauges(metrics, 'LogCleaner')
+    const cleaner = gaugeFactory(metrics, 'LogCleaner')
     cleaner('max-compaction-delay-secs', () => this.#delaySeconds)
     cleaner('max-clean-time-secs', () => this.#cleanSeconds)
     cleaner('cleaner-recopy-percent', () => this.#recopyPercent)
@@ -51,6 +51,6 @@ export class CleanerMetrics {
 
 type Gauge = (name: string, read: () => number, tags?: Readonly<Record<string, string>>) => void
 
-function gauges(metrics: Metrics, type: string): Gauge {
+function gaugeFactory(metrics: Metrics, type: string): Gauge {
   return (name, read, tags = {}) => metrics.gauge({ group: 'kafka.log', type, name, tags }, read)
 }

@@ -225,7 +225,7 @@ async function writeReplacement(
     for (const [index, { from, to }] of gaps.entries()) {
       const run = runs[index]
       const gap = { from, to: Math.min(to, baseOffset + MAX_RELATIVE_OFFSET) }
-      const fillers = placeholders(gap, history, runs[index - 1]?.lastEpoch ?? 0, run?.firstEpoch ?? Infinity)
+      const fillers = placeholderBatches(gap, history, runs[index - 1]?.lastEpoch ?? 0, run?.firstEpoch ?? Infinity)
       await target.write(fillers, size)
       size += fillers.reduce((sum, { length }) => sum + length, 0)
       if (run === undefined) break
@@ -261,7 +261,7 @@ async function swapIn(files: PartitionFiles, baseOffset: number, source: string,
  * distrusts a last batch that follows a gap. Lost abort markers are written again, or the aborted records would become
  * part of their producer's next transaction.
  */
-function placeholders(
+function placeholderBatches(
   { from, to }: Gap,
   { epochs, aborted }: { readonly epochs: LeaderEpochs; readonly aborted: readonly AbortedTransaction[] },
   minEpoch: number,

@@ -19,7 +19,7 @@ export class SegmentList {
 
   constructor(segments: readonly Segment[], lease: SegmentLease) {
     this.#lease = lease
-    this.#segments = ordered([...segments])
+    this.#segments = assertOrdered([...segments])
   }
 
   /** Transitions replace the array, so it is safe to iterate across an `await`. */
@@ -84,7 +84,7 @@ export class SegmentList {
     const { active } = this
     assert(this.#lease.holder !== 'truncation', 'a truncation chooses the active segment')
     assert(next.baseOffset >= active.nextOffset, 'segments do not overlap')
-    this.#segments = ordered([...this.#segments, next])
+    this.#segments = assertOrdered([...this.#segments, next])
     active.addLastTimeEntry()
     active.sealed = true
   }
@@ -94,7 +94,7 @@ export class SegmentList {
     this.#lease.assertHeldBy('retention')
     assert(this.isCurrent(snapshot), 'retention does not act on a stale snapshot')
     const dropped = snapshot.segments.slice(0, count)
-    this.#segments = ordered(this.#segments.slice(dropped.length))
+    this.#segments = assertOrdered(this.#segments.slice(dropped.length))
     return dropped
   }
 
@@ -111,7 +111,7 @@ export class SegmentList {
     assert(cleaned.baseOffset === old[0]!.baseOffset, 'a cleaned segment keeps the base offset')
     for (const segment of old) segment.replaced = true
     await swapFiles()
-    this.#segments = ordered(this.#segments.toSpliced(this.#segments.indexOf(old[0]!), old.length, cleaned))
+    this.#segments = assertOrdered(this.#segments.toSpliced(this.#segments.indexOf(old[0]!), old.length, cleaned))
   }
 
   /** Cuts `segment` at a batch boundary and makes it the active one. Returns the later segments, which are removed. */
@@ -120,7 +120,7 @@ export class SegmentList {
     assert(position <= segment.writtenSize, 'a truncation keeps only written bytes')
     const kept = this.#segments.indexOf(segment) + 1
     const dropped = this.#segments.slice(kept)
-    this.#segments = ordered(this.#segments.slice(0, kept))
+    this.#segments = assertOrdered(this.#segments.slice(0, kept))
     segment.truncate(position, nextOffset)
     return dropped
   }
@@ -133,7 +133,7 @@ export class SegmentList {
   }
 }
 
-function ordered(segments: readonly Segment[]): readonly Segment[] {
+function assertOrdered(segments: readonly Segment[]): readonly Segment[] {
   assert(segments.length > 0, 'a log has an active segment')
   for (let index = 1; index < segments.length; index++) {
     assert(segments[index - 1]!.baseOffset < segments[index]!.baseOffset, 'base offsets increase')

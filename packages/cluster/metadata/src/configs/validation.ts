@@ -19,8 +19,8 @@ import { parseConfigValue } from './value.ts'
 export function validateTopicConfigs(configs: ReadonlyMap<string, string>): void {
   validateAll(topicConfigs, configs, 'topic')
   // A config that depends on another one is checked only if both are set here. The defaults may differ between brokers.
-  const max = number(configs, 'max.compaction.lag.ms')
-  const min = number(configs, 'min.compaction.lag.ms')
+  const max = numericConfig(configs, 'max.compaction.lag.ms')
+  const min = numericConfig(configs, 'min.compaction.lag.ms')
   if (max !== undefined && min !== undefined && min > max) {
     throw new ConfigError(
       `conflict topic config setting min.compaction.lag.ms (${configs.get('min.compaction.lag.ms')}) > max.compaction.lag.ms (${configs.get('max.compaction.lag.ms')})`,
@@ -28,7 +28,7 @@ export function validateTopicConfigs(configs: ReadonlyMap<string, string>): void
   }
 }
 
-function number(configs: ReadonlyMap<string, string>, name: string): number | undefined {
+function numericConfig(configs: ReadonlyMap<string, string>, name: string): number | undefined {
   const text = configs.get(name)
   return text === undefined ? undefined : Number(text)
 }

@@ -51,7 +51,7 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
     chunkBytes: plugin.number('chunk.size', 1) ?? 4 * MIB,
     cacheBytes: new PrefixedProperties(config, '').number(REMOTE_CACHE, 16 * MIB) ?? 256 * MIB,
     uploadBytesPerSecond: plugin.number('upload.rate.limit.bytes.per.second', 1) ?? Infinity,
-    metadataTopic: metadataTopicOf(config),
+    metadataTopic: parseMetadataTopicSettings(config),
   }
   for (const key of ['compression.enabled', 'encryption.enabled']) {
     if (plugin.flag(key) !== true) continue
@@ -100,7 +100,7 @@ function storeOf(
 }
 
 /** Defaults to the replication of the offsets topic, so a single broker needs no settings. */
-function metadataTopicOf(config: BrokerConfig): TieringSettings['metadataTopic'] {
+function parseMetadataTopicSettings(config: BrokerConfig): TieringSettings['metadataTopic'] {
   const keys = new PrefixedProperties(
     config,
     `${config.text('remote.log.metadata.manager.impl.prefix')!}remote.log.metadata.topic.`,

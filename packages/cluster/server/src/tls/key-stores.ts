@@ -28,7 +28,7 @@ export function readStores(
   let context = {
     ...keyStore(config, listener),
     ...trustStore(config, listener),
-    ...protocols(config, listener),
+    ...protocolOptions(config, listener),
   }
   const inline = 'server.properties'
   let expiry: Date | undefined
@@ -102,7 +102,7 @@ function trustStore(config: BrokerConfig, listener: string): SecureContextOption
   )
 }
 
-function protocols(config: BrokerConfig, listener: string): SecureContextOptions {
+function protocolOptions(config: BrokerConfig, listener: string): SecureContextOptions {
   const enabled = config.ofListener(listener, 'ssl.enabled.protocols') as readonly string[]
   const supported = TLS_VERSIONS.filter((version) => enabled.includes(version)) as SecureVersion[]
   if (supported.length === 0 || supported.length < enabled.length) {

@@ -40,7 +40,7 @@ export async function readRestoreMarks(kafka: Kafka): Promise<Map<string, Mirror
 }
 
 /** Resolves once the marks have propagated to all brokers. A null mark is deleted. */
-export async function writeMarks(
+export async function writeRestoreStates(
   kafka: Kafka,
   topicStates: readonly (readonly [string, MirrorTopicState | null])[],
   producerIdFloor?: number,
@@ -95,7 +95,7 @@ export async function makeWritable(kafka: Kafka, marks: ReadonlyMap<string, Mirr
   const partitionsOf = ({ name, partitions }: (typeof topics)[number]) =>
     partitions.map((_, partition) => ({ topic: name, partition }))
   const ends = await listOffsets(kafka, topics.flatMap(partitionsOf), 'end')
-  await writeMarks(
+  await writeRestoreStates(
     kafka,
     topics.map((topic) => {
       const stoppedAt = partitionsOf(topic).map((partition) => ends.get(partitionName(partition))!)
@@ -121,7 +121,7 @@ export async function cancelRestore(kafka: Kafka, topic?: string): Promise<strin
   for (const error of failed.values()) {
     if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
   }
-  await writeMarks(
+  await writeRestoreStates(
     kafka,
     names.map((name) => [name, null]),
   )

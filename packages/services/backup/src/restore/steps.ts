@@ -11,7 +11,7 @@ import { CONCURRENCY, partitionName, startStep, sum, type TransferOptions } from
 import type { BackupWorld } from '../world.ts'
 import type { PlannedKeyTopic } from './keys.ts'
 import type { TopicLogs } from './logs.ts'
-import { nextProducerIdFloor, writeMarks } from './marks.ts'
+import { nextProducerIdFloor, writeRestoreStates } from './marks.ts'
 import { chunksBelow, PartitionRestore } from './partition-restore.ts'
 import { expiredTopics, type RestorePlan, type RestorePoint } from './plan.ts'
 import { adaptTopics, createTopics, formatNames, usedTopics } from './target.ts'
@@ -101,10 +101,10 @@ export async function restoreTopics(
     topics.map(({ name, id }): [string, MirrorTopicState] => [name, { ...source, sourceTopicId: id }]),
   )
   const added = [...all].filter(([name]) => !ownMarks.has(name))
-  if (added.length > 0) await writeMarks(kafka, added, await nextProducerIdFloor(kafka, world.random))
+  if (added.length > 0) await writeRestoreStates(kafka, added, await nextProducerIdFloor(kafka, world.random))
   const written = await usedTopics(kafka, (name) => ownMarks.has(name) || !all.has(name))
   if (written.length > 0) {
-    await writeMarks(
+    await writeRestoreStates(
       kafka,
       added.map(([name]) => [name, null]),
     )

@@ -37,11 +37,11 @@ function stringOf(schema: Schema | null, value: unknown): string {
 export function inferValue(text: string): Data {
   if (text === 'null') return NOTHING
   if (text === 'true' || text === 'false') return { schema: { type: 'boolean' }, value: text === 'true' }
-  if (/^-?\d{1,19}$/.test(text)) return integer(text)
+  if (/^-?\d{1,19}$/.test(text)) return parseInteger(text)
   if (/^-?\d+\.\d+(?:[eE][+-]?\d+)?$/.test(text)) return { schema: { type: 'double' }, value: Number(text) }
-  if (/^\d{4}-\d\d-\d\d$/.test(text)) return time(dateSchema, text, text)
-  if (/^\d\d:\d\d:\d\d\.\d{3}Z$/.test(text)) return time(timeSchema, `1970-01-01T${text}`, text)
-  if (/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/.test(text)) return time(timestampSchema, text, text)
+  if (/^\d{4}-\d\d-\d\d$/.test(text)) return parseTime(dateSchema, text, text)
+  if (/^\d\d:\d\d:\d\d\.\d{3}Z$/.test(text)) return parseTime(timeSchema, `1970-01-01T${text}`, text)
+  if (/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/.test(text)) return parseTime(timestampSchema, text, text)
   if (/^[[{]/.test(text)) {
     try {
       return { schema: null, value: parseJson(text) }
@@ -54,14 +54,14 @@ export function inferValue(text: string): Data {
 
 const string = (text: string): Data => ({ schema: { type: 'string' }, value: text })
 
-function integer(text: string): Data {
+function parseInteger(text: string): Data {
   const value = BigInt(text)
   const found = INTEGERS.find(([bits]) => BigInt.asIntN(bits, value) === value)
   if (found === undefined || String(value) !== text) return string(text)
   return { schema: found[1], value: parseJson(text) }
 }
 
-function time(schema: Schema, iso: string, text: string): Data {
+function parseTime(schema: Schema, iso: string, text: string): Data {
   const value = new Date(iso)
   return Number.isNaN(value.getTime()) ? string(text) : { schema, value }
 }

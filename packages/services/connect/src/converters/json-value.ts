@@ -104,7 +104,7 @@ export function fromJson(schema: Schema | null, json: unknown, keepsNull = false
     case 'struct': {
       if (!isFields(json)) throw new DataError(`a struct must be a JSON object, not ${kindOf(json)}`)
       return Object.fromEntries(
-        schema.fields!.map((field) => [field.name, fromJson(field.schema, own(json, field.name), keepsNull)]),
+        schema.fields!.map((field) => [field.name, fromJson(field.schema, ownProperty(json, field.name), keepsNull)]),
       )
     }
     case 'array':
@@ -123,7 +123,7 @@ export function fromJson(schema: Schema | null, json: unknown, keepsNull = false
   }
 }
 
-function own(json: Fields, name: string): unknown {
+function ownProperty(json: Fields, name: string): unknown {
   return Object.hasOwn(json, name) ? json[name] : undefined
 }
 

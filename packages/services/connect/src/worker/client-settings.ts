@@ -22,7 +22,7 @@ const numeric = (option: string, doc: string, minimum = 0, type = int): ClientKe
 const flag = (option: string, doc: string): ClientKey => ({ ...boolean(doc, unset), option })
 const name = (option: string, doc: string): ClientKey => ({ ...string(doc, unset), option })
 
-function choice(option: string, doc: string, values: Readonly<Record<string, unknown>>): ClientKey {
+function choiceSetting(option: string, doc: string, values: Readonly<Record<string, unknown>>): ClientKey {
   const key = string(doc, { ...unset, oneOf: Object.keys(values) })
   return { ...key, option, read: (text) => values[key.read(text.trim().toLowerCase())!] }
 }
@@ -58,14 +58,14 @@ export const connectionConfig: Readonly<Record<string, ClientKey>> = {
 }
 
 export const producerConfig: Readonly<Record<string, ClientKey>> = {
-  acks: choice('acks', 'The acknowledgements required for each write. Default: all.', {
+  acks: choiceSetting('acks', 'The acknowledgements required for each write. Default: all.', {
     all: 'all',
     '-1': 'all',
     1: 1,
     0: 0,
   }),
   'enable.idempotence': flag('idempotent', 'Whether retries preserve record order. Default: true with `acks=all`.'),
-  'compression.type': choice(
+  'compression.type': choiceSetting(
     'compression',
     'The compression codec for batches.',
     same('none', 'gzip', 'snappy', 'lz4', 'zstd'),
@@ -84,18 +84,18 @@ export const producerConfig: Readonly<Record<string, ClientKey>> = {
 export const consumerConfig: Readonly<Record<string, ClientKey>> = {
   'group.id': name('groupId', 'The consumer group. Default: `connect-` followed by the connector name.'),
   'group.instance.id': name('groupInstanceId', 'Makes the task a static member. Only for connectors with one task.'),
-  'group.protocol': choice('groupProtocol', 'The group protocol.', same('classic', 'consumer')),
+  'group.protocol': choiceSetting('groupProtocol', 'The group protocol.', same('classic', 'consumer')),
   'partition.assignment.strategy': {
     ...assignors,
     option: 'partitionAssignors',
     read: (text) => assignors.read(text)!.map((name) => ASSIGNORS.get(name)),
   },
-  'auto.offset.reset': choice(
+  'auto.offset.reset': choiceSetting(
     'autoOffsetReset',
     'Where to start if no offset is committed. Default: earliest.',
     same('earliest', 'latest', 'none'),
   ),
-  'isolation.level': choice(
+  'isolation.level': choiceSetting(
     'isolationLevel',
     'Whether the sink receives records from aborted transactions. Default: read_committed.',
     same('read_committed', 'read_uncommitted'),
@@ -144,7 +144,7 @@ export const TUNING: OtherSettings = noEffect('The client manages buffers, retri
 const MONITORING = 'io.confluent.monitoring.clients.interceptor.Monitoring'
 const BYTES = 'org.apache.kafka.common.serialization.ByteArray'
 
-function client(role: Role, config: ConfigDef, others: readonly OtherSettings[]): Plugin {
+function clientPlugin(role: Role, config: ConfigDef, others: readonly OtherSettings[]): Plugin {
   const shared = [
     TUNING,
     noEffect("The worker's own setting applies.", ['connections.max.idle.ms']),
@@ -160,7 +160,7 @@ function client(role: Role, config: ConfigDef, others: readonly OtherSettings[])
 }
 
 export const clients: Readonly<Record<Role, Plugin>> = {
-  producer: client('producer', producerConfig, [
+  producer: clientPlugin('producer', producerConfig, [
     noEffect("The topic's size limit applies.", ['max.request.size']),
     noEffect('The producer manages these settings automatically, and preserves record order.', [
       'max.in.flight.requests.per.connection',
@@ -178,7 +178,7 @@ export const clients: Readonly<Record<Role, Plugin>> = {
     refused('Set a converter.', ['key.serializer', 'value.serializer'], [`${BYTES}Serializer`]),
     refused('The worker manages transactions.', ['transactional.id', 'transaction.two.phase.commit.enable'], ['false']),
   ]),
-  consumer: client('consumer', consumerConfig, [
+  consumer: clientPlugin('consumer', consumerConfig, [
     noEffect('Sinks use neither auto-commit nor share groups.', ['auto.commit.interval.ms', 'share.*']),
     noEffect('The broker uses its default assignor.', ['group.remote.assignor']),
     refused('The worker commits when the sink has stored the records.', ['enable.auto.commit'], ['false']),
@@ -186,7 +186,7 @@ export const clients: Readonly<Record<Role, Plugin>> = {
     refused('The worker cannot run Java classes.', ['interceptor.classes'], [`${MONITORING}ConsumerInterceptor`]),
     refused('Set a converter.', ['key.deserializer', 'value.deserializer'], [`${BYTES}Deserializer`]),
   ]),
-  admin: client('admin', {}, [refused('A task uses the brokers of its worker.', ['bootstrap.controllers'])]),
+  admin: clientPlugin('admin', {}, [refused('A task uses the brokers of its worker.', ['bootstrap.controllers'])]),
 }
 
 export const ROLES: readonly Role[] = ['producer', 'consumer', 'admin']

@@ -66,10 +66,10 @@ function stateJson(state: TargetState): string {
 
 /** Returns null for record types that the worker does not use. Throws if the value is invalid. */
 export function readConfig(key: string, text: string | null): ConfigRecord | null {
-  const value = text === null ? null : fields(parseJson(text))
+  const value = text === null ? null : parseFields(parseJson(text))
   const connector = (prefix: string): string => key.slice(prefix.length)
   if (key.startsWith('connector-')) {
-    return { type: 'connector', connector: connector('connector-'), config: value === null ? null : props(value) }
+    return { type: 'connector', connector: connector('connector-'), config: value === null ? null : parseProps(value) }
   }
   if (key.startsWith('target-state-')) {
     const state = (value?.['state.v2'] ?? value?.['state'] ?? null) as TargetState | null
@@ -78,7 +78,7 @@ export function readConfig(key: string, text: string | null): ConfigRecord | nul
   if (value === null) return readTombstone(key)
   if (key.startsWith('task-')) {
     const [, name, task] = /^task-(.*)-(\d+)$/s.exec(key) ?? []
-    return name === undefined ? null : { type: 'task', connector: name, task: Number(task), config: props(value) }
+    return name === undefined ? null : { type: 'task', connector: name, task: Number(task), config: parseProps(value) }
   }
   if (key.startsWith('commit-')) {
     return { type: 'commit', connector: connector('commit-'), tasks: Number(value['tasks']) }
@@ -103,11 +103,11 @@ function readTombstone(key: string): ConfigRecord | null {
   return connector === undefined ? null : { type: 'restart-task', connector, task: Number(task) }
 }
 
-function fields(value: unknown): Fields {
+function parseFields(value: unknown): Fields {
   if (!isFields(value)) throw new Error('the value is not a JSON object')
   return value
 }
 
-function props(value: Fields): Props {
-  return settingsOf(fields(value['properties']))
+function parseProps(value: Fields): Props {
+  return settingsOf(parseFields(value['properties']))
 }

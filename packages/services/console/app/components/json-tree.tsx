@@ -48,7 +48,7 @@ export function JsonTree({ json, actions }: TreeProps): VNode {
             ) : (
               <span class="step">{row.name}</span>
             )}
-            <Value value={row.value} />
+            <JsonValue value={row.value} />
             {'text' in row.value && actions?.(row.path, row.value)}
           </li>
         ))}
@@ -68,7 +68,7 @@ export function JsonTree({ json, actions }: TreeProps): VNode {
   )
 }
 
-function Value({ value }: { readonly value: Json }): VNode {
+function JsonValue({ value }: { readonly value: Json }): VNode {
   if (!('text' in value)) {
     const word = value.kind === 'array' ? 'item' : 'field'
     return <span class="dim">{plural(value.entries.length, word)}</span>

@@ -42,7 +42,7 @@ export function Table<T>(props: TableProps<T>): VNode {
       <thead>
         <tr>
           {columns.map((column) => (
-            <Head key={column.id} column={column} />
+            <HeaderCell key={column.id} column={column} />
           ))}
         </tr>
       </thead>
@@ -51,7 +51,8 @@ export function Table<T>(props: TableProps<T>): VNode {
         class={rows === null ? 'loading' : isLong ? '' : 'whole'}
         style={isLong ? stickyStyle(from, to, rowPx) : {}}
       >
-        {rows === null && Array.from({ length: LOADING_ROWS }, (_, index) => <Loading key={index} columns={columns} />)}
+        {rows === null &&
+          Array.from({ length: LOADING_ROWS }, (_, index) => <LoadingRows key={index} columns={columns} />)}
         {sorted.slice(from, to).map((row, index) => (
           <tr
             key={reusesRows ? slotOf(from + index) : keyOf(row)}
@@ -71,7 +72,7 @@ export function Table<T>(props: TableProps<T>): VNode {
   )
 }
 
-function Head<T>({ column: { id, head, kind = '', chars, sortKey } }: { readonly column: Column<T> }): VNode {
+function HeaderCell<T>({ column: { id, head, kind = '', chars, sortKey } }: { readonly column: Column<T> }): VNode {
   const classes = kind.replace('dist', 'axis').replace(/soft|data/g, '')
   const style = { '--chars': chars }
   if (sortKey === undefined) {
@@ -90,7 +91,7 @@ function Head<T>({ column: { id, head, kind = '', chars, sortKey } }: { readonly
   )
 }
 
-function Loading<T>({ columns }: { readonly columns: readonly Column<T>[] }): VNode {
+function LoadingRows<T>({ columns }: { readonly columns: readonly Column<T>[] }): VNode {
   return (
     <tr>
       {columns.map(({ id, kind = '' }) => (

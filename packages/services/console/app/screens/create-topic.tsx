@@ -54,7 +54,7 @@ function chosenSettings({ settings }: Preset): { settings: Preset['settings']; p
 }
 
 /** Returns an input handler that stores the field in the URL. */
-function set(field: string): (event: { currentTarget: HTMLInputElement | HTMLTextAreaElement }) => void {
+function fieldSetter(field: string): (event: { currentTarget: HTMLInputElement | HTMLTextAreaElement }) => void {
   return ({ currentTarget }) => navigate(withQuery({ [field]: currentTarget.value }), true)
 }
 
@@ -94,7 +94,14 @@ export function CreateTopic(): VNode {
         <NameField name={name} />
         <label class="line">
           Partitions
-          <input class="field" type="number" min={1} max={10_000} value={partitions} onInput={set('partitions')} />
+          <input
+            class="field"
+            type="number"
+            min={1}
+            max={10_000}
+            value={partitions}
+            onInput={fieldSetter('partitions')}
+          />
           <span class="soft">
             Limits how many consumers in a group can read in parallel. You can add partitions later.
           </span>
@@ -103,7 +110,7 @@ export function CreateTopic(): VNode {
           <legend>Retention policy</legend>
           {presets.map(({ id, label, explanation }) => (
             <label key={id} class="option">
-              <input type="radio" name="for" value={id} checked={id === preset.id} onInput={set('for')} />
+              <input type="radio" name="for" value={id} checked={id === preset.id} onInput={fieldSetter('for')} />
               <b>{label}</b>
               <span class="soft">{explanation}</span>
             </label>
@@ -134,7 +141,7 @@ function NameField({ name }: { readonly name: string }): VNode {
         autocomplete="off"
         spellcheck={false}
         value={name}
-        onInput={set('name')}
+        onInput={fieldSetter('name')}
       />
       <span class={/[^\w.-]/.test(name) ? 'bad-text' : 'soft'}>
         Use only letters, digits, dots, hyphens and underscores.
@@ -151,7 +158,7 @@ function AdvancedSettings({ replicas }: { readonly replicas: string }): VNode {
       <div class="form">
         <label class="line">
           Replication factor
-          <input class="field" type="number" min={1} value={replicas} onInput={set('replicas')} />
+          <input class="field" type="number" min={1} value={replicas} onInput={fieldSetter('replicas')} />
           <span class="soft">Leave empty for the broker default. Cannot exceed the number of brokers.</span>
         </label>
         <label class="line">
@@ -162,7 +169,7 @@ function AdvancedSettings({ replicas }: { readonly replicas: string }): VNode {
             spellcheck={false}
             placeholder={'retention.ms=3 days\nmax.message.bytes=5 MB'}
             value={query('settings')}
-            onInput={set('settings')}
+            onInput={fieldSetter('settings')}
           />
           <span class="soft">
             Durations and sizes accept units. After you create the topic, its page lists all settings.

@@ -42,7 +42,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
       ) : (
         <>
           <div class="split">
-            <Readers data={data} />
+            <ConsumerGroups data={data} />
             <Events events={data.events} />
           </div>
           <LoadTiles load={data.load} />
@@ -212,7 +212,7 @@ export function summarizeTopics(topics: readonly string[]): string {
   return topics.length > 2 ? `${shown}, ${topics.length - 2} more` : shown
 }
 
-function Readers({ data }: { readonly data: OverviewData }): VNode {
+function ConsumerGroups({ data }: { readonly data: OverviewData }): VNode {
   return (
     <section aria-labelledby="readers">
       <div class="bar">

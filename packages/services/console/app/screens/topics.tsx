@@ -170,7 +170,7 @@ export function Topics(): VNode {
     [data, isInternalShown],
   )
   const summary = useMemo(() => <Summary topics={topics} />, [topics])
-  const kinds = useMemo(() => <Kinds topics={topics} />, [topics])
+  const kinds = useMemo(() => <TopicKindFilter topics={topics} />, [topics])
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
   const isSelected = pageFilter()
   const shown =
@@ -209,7 +209,7 @@ export function Topics(): VNode {
   )
 }
 
-function Kinds({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
+function TopicKindFilter({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
   const options = choices.map(({ id, label, matches }) => ({
     id,
     label,

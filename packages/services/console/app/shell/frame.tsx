@@ -26,7 +26,7 @@ function Page(): VNode {
   document.title = `${found?.name || found?.screen.title || 'Not found'} · ${cluster ?? 'Ottla'}`
   return (
     <div class="frame">
-      <a class="skip button" href="#main" onClick={skip}>
+      <a class="skip button" href="#main" onClick={skipToContent}>
         Skip to content
       </a>
       <Sidebar />
@@ -56,7 +56,7 @@ function Page(): VNode {
 
 const IS_MAC = navigator.userAgent.includes('Mac')
 
-function skip(event: Event): void {
+function skipToContent(event: Event): void {
   event.preventDefault()
   document.querySelector('main')!.focus()
 }
@@ -93,7 +93,7 @@ function Sidebar(): VNode {
             const isHere = path === '/' ? here === '/' : `${here}/`.startsWith(`${path}/`)
             return (
               <a key={path} href={path} aria-current={isHere ? 'page' : undefined}>
-                {title} <Hint path={path} />
+                {title} <NavBadge path={path} />
               </a>
             )
           })}
@@ -102,7 +102,7 @@ function Sidebar(): VNode {
   )
 }
 
-function Hint({ path }: { readonly path: string }): VNode | null {
+function NavBadge({ path }: { readonly path: string }): VNode | null {
   const { data } = overview.value
   if (data === null) return null
   if (path === '/topics') return <span class="dim">{count(data.topics)}</span>

@@ -65,7 +65,7 @@ export const accessRoutes: readonly Route[] = [
       host: 'the address of the client. Default: any address',
     },
     responseType: 'AccessResponse',
-    run: check,
+    run: checkAccess,
   },
   {
     method: 'GET',
@@ -131,7 +131,7 @@ async function aclsOf({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promis
   }
 }
 
-async function check(call: Call): Promise<AccessResponse> {
+async function checkAccess(call: Call): Promise<AccessResponse> {
   const { query, authorizer } = call
   const { principal, operation, resource, name } = validateInput(AclBody, Object.fromEntries(query))
   const accessRequest: AccessRequest = { principal, operation, resource, name, host: query.get('host') }

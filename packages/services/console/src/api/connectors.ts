@@ -53,7 +53,7 @@ export const connectorRoutes: readonly Route[] = [
     operationId: 'getConnector',
     summary: 'One connector with its tasks and offsets',
     responseType: 'ConnectorPage',
-    run: page,
+    run: connectorPage,
   },
   {
     method: 'POST',
@@ -129,7 +129,7 @@ export const connectorRoutes: readonly Route[] = [
     responseType: 'ConnectorForm',
     body: SettingsToCheck,
     run: async (call): Promise<ConnectorForm> => {
-      const fields = await check(call, call.path['kind']!, validateInput(SettingsToCheck, call.body).settings)
+      const fields = await validateConfig(call, call.path['kind']!, validateInput(SettingsToCheck, call.body).settings)
       return { fields: fields.filter(({ value }) => value.visible).map(formField) }
     },
   },
@@ -186,7 +186,7 @@ export async function topicsOf(
   return used?.[name]?.topics.toSorted() ?? []
 }
 
-async function page(call: Call): Promise<ConnectorPage> {
+async function connectorPage(call: Call): Promise<ConnectorPage> {
   const name = call.path['connector']!
   const worker = workerOf(call)
   const [status, config, snapshot] = await Promise.all([
@@ -232,7 +232,7 @@ function formatFields(fields: object): string {
   return texts.join(', ')
 }
 
-async function check(call: Call, kind: string, config: Config): Promise<readonly ConfigInfo[]> {
+async function validateConfig(call: Call, kind: string, config: Config): Promise<readonly ConfigInfo[]> {
   const path = `/connector-plugins/${encodeURIComponent(kind)}/config/validate`
   const body = { 'connector.class': kind, ...config }
   const { configs } = await workerOf(call).request('validation', path, {
@@ -245,7 +245,7 @@ async function check(call: Call, kind: string, config: Config): Promise<readonly
 
 async function settings(call: Call): Promise<Settings> {
   const config = await configOf(call)
-  const known = await check(call, config['connector.class']!, config)
+  const known = await validateConfig(call, config['connector.class']!, config)
   const entry = (name: string, byDefault: string | null, explanation: string | null, isPassword: boolean) => {
     const value = config[name] ?? byDefault
     const isSecret = isPassword || SECRET_VALUE.test(value ?? '')

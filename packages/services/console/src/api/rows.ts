@@ -17,7 +17,7 @@ export function topicRow(topic: TopicState, snapshot: ClusterSnapshot, watcher: 
 /** Sizes and readers are collected once for all topics. */
 function rowsOf(
   snapshot: ClusterSnapshot,
-  { deadLetters, history, lastWrites, earlierWrites, mirrors }: Watcher,
+  { deadLetters, history, lastWrites, idleTopicTimestamps, mirrors }: Watcher,
 ): (topic: TopicState) => TopicRow {
   const sizes = sizesOf(snapshot)
   const readers = readersOf(snapshot)
@@ -41,7 +41,7 @@ function rowsOf(
       records: recordsOf(topic),
       bytes: size === undefined ? null : String(size),
       ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),
-      lastWrite: lastWrites.get(name) ?? earlierWrites.of(topic.info.id),
+      lastWrite: lastWrites.get(name) ?? idleTopicTimestamps.of(topic.info.id),
       ...(snapshot.storage.configs.get(name) ?? UNKNOWN),
       groups: snapshot.hasAllGroups ? (groups?.count ?? 0) : null,
       lagMs: groups?.lagMs ?? null,

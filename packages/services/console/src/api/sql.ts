@@ -27,7 +27,7 @@ export const sqlRoutes: readonly Route[] = [
     path: '/api/sql',
     summary: 'The persistent queries of the SQL server with their lag, and its streams and tables',
     responseType: 'SqlPage',
-    run: (call) => page(call).catch(rethrowAsApiError),
+    run: (call) => sqlPage(call).catch(rethrowAsApiError),
   },
   {
     method: 'POST',
@@ -80,7 +80,7 @@ function rethrowAsApiError(error: unknown): never {
   throw error instanceof SqlServerError ? new StatementError(error.message, null) : error
 }
 
-async function page(call: Call): Promise<SqlPage> {
+async function sqlPage(call: Call): Promise<SqlPage> {
   const client = await clientOf(call)
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const [[response], sources, snapshot] = await Promise.all([

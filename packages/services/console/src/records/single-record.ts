@@ -29,7 +29,7 @@ export async function wholeRecord(call: Call, location: RecordPosition, isUntrun
     keyWindow: keyWindowOf(call),
     limit: isUntruncated ? Infinity : PREVIEW_BYTES,
   })
-  if (found === null) throw missing(location)
+  if (found === null) throw missingRecordError(location)
   if ('problem' in found) throw new ApiError(422, found.code, found.problem)
   call.searchLimit.memoryAccount(call.user, call.signal)(sizeOfRecord(found))
   return { ...found, readers: readersOf(await watcher.latest(), location) }
@@ -41,11 +41,11 @@ async function batchAt({ kafka, signal }: Call, location: RecordPosition): Promi
   try {
     return committedBatches(await read(true)) ?? { bytes: (await read(false)).bytes, outcomes: 'open' }
   } catch (error) {
-    throw error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE' ? missing(location) : error
+    throw error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE' ? missingRecordError(location) : error
   }
 }
 
-function missing({ topic, partition, offset }: RecordPosition): ApiError {
+function missingRecordError({ topic, partition, offset }: RecordPosition): ApiError {
   return new ApiError(404, 'NOT_FOUND', `${topic} has no record ${partition}:${offset}. It may have been deleted`)
 }
 

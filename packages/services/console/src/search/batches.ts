@@ -132,7 +132,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     // A corrupt batch becomes an error row, and the search continues.
     if (problem !== null && last >= from && last < to) keep(corruptRow(partition, last, problem), searched)
   }
-  const times = { oldest: finite(oldest), newest: finite(newest) }
+  const times = { oldest: finiteOrNull(oldest), newest: finiteOrNull(newest) }
   const progress = { searched, usedBytes, first, next, isTruncated }
   const result = { records, ranks, hasTransactions, undecoded, isMasked, ...progress, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found, deadLetterBytes: rowBytes }
@@ -207,7 +207,7 @@ function bytesFor(stored: Buffer | null, read: SchemaText | Undecoded | null): B
   return read === null || isUndecoded(read) ? stored : Buffer.from(read.text)
 }
 
-function finite(time: number): number | null {
+function finiteOrNull(time: number): number | null {
   return Number.isFinite(time) ? time : null
 }
 

@@ -5,11 +5,11 @@ import type { ClusterEvent, Outage } from '../api-types.ts'
 import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { BackupWatch } from './backup-watch.ts'
 import { DeadLetterWatch } from './dead-letter-watch.ts'
-import { EarlierWrites } from './earlier-writes.ts'
 import { eventsBetween } from './events.ts'
 import { timeLagOf, totalLag } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
+import { IdleTopicTimestamps } from './idle-topic-timestamps.ts'
 import { MirrorWatch } from './mirror-watch.ts'
 import { PartitionWrites } from './partition-writes.ts'
 import { QuorumWatch } from './quorum-watch.ts'
@@ -37,7 +37,7 @@ export class Watcher {
   readonly active: Set<string> = new Set()
   /** The time of the last write, for topics that have grown since the first poll. */
   readonly lastWrites: Map<string, number> = new Map()
-  readonly earlierWrites: EarlierWrites = new EarlierWrites()
+  readonly idleTopicTimestamps: IdleTopicTimestamps = new IdleTopicTimestamps()
   readonly partitionWrites: PartitionWrites = new PartitionWrites()
   readonly rebalances: RebalanceLog = new RebalanceLog()
   readonly quorum: QuorumWatch = new QuorumWatch()
@@ -131,7 +131,7 @@ export class Watcher {
       const extras = Promise.all([
         this.quorum.refresh(this.#kafka, snapshot, this.probe),
         this.deadLetters.refresh(this.#kafka, snapshot),
-        this.earlierWrites.refresh(this.#kafka, snapshot),
+        this.idleTopicTimestamps.refresh(this.#kafka, snapshot),
         this.mirrors.refresh(snapshot),
         this.tiers.refresh(snapshot),
         this.backups.refresh(snapshot),

@@ -37,7 +37,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
     await authorizeReplacement(statement, catalog, call)
     let authorization: Authorization = {}
     const command = await commandOf(statement, visible, call.environment, async (draft) => {
-      authorization = await check(draft, catalog, call)
+      authorization = await authorizeChange(draft, catalog, call)
     })
     if (command === null) {
       const message =
@@ -54,7 +54,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
     const offset = await log.append({ command, commandId, author, principal, version, ...authorization })
     if (offset === null) continue
     call.onChange(statement.type, commandId)
-    if (removes) await finish(command, catalog, call)
+    if (removes) await completeChange(command, catalog, call)
     if (!(await untilRestarted(limits.clientTimeoutMs))) {
       throw new ServerError(50_300, 'the change is stored, but not every server has confirmed it yet')
     }
@@ -84,7 +84,7 @@ function restartedBy(command: Command, catalog: Catalog): PersistentQuery[] {
 }
 
 /** Authorizes the command and checks limits, before anything changes in the cluster. */
-async function check(command: Command, catalog: Catalog, call: Call): Promise<Authorization> {
+async function authorizeChange(command: Command, catalog: Catalog, call: Call): Promise<Authorization> {
   const { caller, server } = call
   const { limits, log } = server
   // The statement was planned without the declarations that the caller may not see.
@@ -182,7 +182,7 @@ function requireTopicOwner(name: string, topic: string, rights: Rights): void {
   )
 }
 
-async function finish(command: Command, before: Catalog, { server, environment }: Call): Promise<void> {
+async function completeChange(command: Command, before: Catalog, { server, environment }: Call): Promise<void> {
   await server.runners.cleanUp(server.limits.clientTimeoutMs)
   if (command.type !== 'drop' || !command.deletesTopic) return
   await deleteTopic(before.sources.get(command.name)!, environment).catch((error: unknown) => {

@@ -25,7 +25,7 @@ export async function inspectionResponse(
   await authorizeReplacement(inspection, log.catalog, call)
   const all = await inspectCatalog(inspection, await catalogFor(namesIn(inspection), call), call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
-  const shown = visible(all, rights)
+  const shown = filterVisible(all, rights)
   const lags = await lagsOf(shown.type === 'queries' ? shown.queries : [], call.server.options.kafka)
   const infoOf = (query: PersistentQuery): QueryInfo => {
     const { id, statement, sink, sources, applicationId } = query
@@ -70,7 +70,7 @@ function topicsIn(found: InspectionResult): string[] {
   return found.type === 'source' ? [found.source.topic, ...[...found.readers, ...found.writers].flatMap(topicsOf)] : []
 }
 
-function visible(found: InspectionResult, rights: Rights): InspectionResult {
+function filterVisible(found: InspectionResult, rights: Rights): InspectionResult {
   const only = (queries: readonly PersistentQuery[]) => queries.filter(({ sink }) => rights.maySee(sink.topic))
   if ('sources' in found) return { ...found, sources: found.sources.filter(({ topic }) => rights.maySee(topic)) }
   if (found.type === 'queries') return { ...found, queries: only(found.queries) }

@@ -40,7 +40,7 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
     if (missingSources.length > 0) {
       throw new TopicConfigurationError(
         TopologyStatus.MISSING_SOURCE_TOPICS,
-        `Source topics ${summary(missingSources)} are missing.`,
+        `Source topics ${summarizeTopics(missingSources)} are missing.`,
       )
     }
     const counts = partitionCounts(subtopologies, existing)
@@ -60,7 +60,7 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
         ? null
         : new TopicConfigurationError(
             TopologyStatus.MISSING_INTERNAL_TOPICS,
-            `Internal topics are missing: ${summary(missing.map(({ name }) => name))}`,
+            `Internal topics are missing: ${summarizeTopics(missing.map(({ name }) => name))}`,
           )
     return { metadataHash, subtopologies: new Map(configured), partitionCounts: counts, missing, problem }
   } catch (error) {
@@ -77,7 +77,7 @@ function checkCount(topic: string, existing: number | null, expected: number): v
   )
 }
 
-function summary(topics: readonly string[]): string {
+function summarizeTopics(topics: readonly string[]): string {
   const shown = topics.slice(0, 3).join(', ')
   return topics.length > 3 ? `${shown} and ${topics.length - 3} additional topics` : shown
 }

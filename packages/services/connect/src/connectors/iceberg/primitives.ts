@@ -90,15 +90,15 @@ function toText(value: unknown): string | undefined {
 }
 
 /** JSON carries bytes as Base64. Buffers are copied so that they do not retain the fetched batch. */
-function binary(value: unknown, size?: number): Buffer | undefined {
+function toBinary(value: unknown, size?: number): Buffer | undefined {
   const bytes = typeof value === 'string' ? Buffer.from(value, 'base64') : value
   if (!(bytes instanceof Uint8Array) || bytes.length !== (size ?? bytes.length)) return undefined
   const copy = Buffer.from(bytes)
   return typeof value !== 'string' || copy.toString('base64') === value ? copy : undefined
 }
 
-function uuid(value: unknown): Buffer | undefined {
-  if (typeof value !== 'string') return binary(value, 16)
+function toUuid(value: unknown): Buffer | undefined {
+  if (typeof value !== 'string') return toBinary(value, 16)
   const isValid = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value)
   return isValid ? Buffer.from(value.replaceAll('-', ''), 'hex') : undefined
 }
@@ -166,12 +166,12 @@ const PRIMITIVES = new Map<string, Primitive>(
     timestamptz: timestamp(true),
     string: { read: toText, parquet: { type: 'BYTE_ARRAY', converted_type: 'UTF8' }, avro: 'string', bytes: toBuffer },
     uuid: {
-      read: uuid,
+      read: toUuid,
       parquet: { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 16, logical_type: { type: 'UUID' } },
       avro: { type: 'fixed', size: 16, logicalType: 'uuid' },
       bytes: toBuffer,
     },
-    binary: { read: (value) => binary(value), parquet: { type: 'BYTE_ARRAY' }, avro: 'bytes', bytes: toBuffer },
+    binary: { read: (value) => toBinary(value), parquet: { type: 'BYTE_ARRAY' }, avro: 'bytes', bytes: toBuffer },
   }),
 )
 
@@ -189,7 +189,7 @@ export function primitiveOf(type: string): Primitive {
   const size = Number(/^fixed\[\s*(\d+)\s*\]$/.exec(type)?.[1])
   if (Number.isNaN(size)) throw new ConfigError(`the sink cannot write columns of the type ${type}`)
   const parquet = { type: 'FIXED_LEN_BYTE_ARRAY', type_length: size } as const
-  return { read: (value) => binary(value, size), parquet, avro: { type: 'fixed', size }, bytes: toBuffer }
+  return { read: (value) => toBinary(value, size), parquet, avro: { type: 'fixed', size }, bytes: toBuffer }
 }
 
 function decimalPrimitive(precision: number, scale: number): Primitive {

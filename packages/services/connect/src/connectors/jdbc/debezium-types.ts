@@ -25,13 +25,13 @@ const fromIso = (text: string): bigint =>
   )
 
 /** A time of MySQL may be negative, or longer than a day. */
-function clock(us: bigint): string {
+function formatTimeOfDay(us: bigint): string {
   const size = us < 0n ? -us : us
   return `${us < 0n ? '-' : ''}${String(size / HOUR_US).padStart(2, '0')}${isoClock(size, 6).slice(2)}`
 }
 
 /** Formats little-endian bytes as a string of binary digits. */
-function bits(bytes: Uint8Array, { parameters }: Schema): string {
+function formatBits(bytes: Uint8Array, { parameters }: Schema): string {
   const length = Number(parameters?.['length'])
   const digits = BigInt(`0x0${Buffer.from(bytes).reverse().toString('hex')}`).toString(2)
   // A variable-length column reports the maximum int32 as its length.
@@ -41,9 +41,9 @@ function bits(bytes: Uint8Array, { parameters }: Schema): string {
 const CONVERSIONS: Readonly<Record<string, Conversion>> = {
   'time.Date': [LogicalType.date, (days: number) => sqlTime(BigInt(days) * DAY_US, 'date')],
   'time.IsoDate': [LogicalType.date, (text: string) => sqlTime(fromIso(text), 'date')],
-  'time.Time': [SqlType.time, (count: number) => clock(fromMillis(count))],
-  'time.MicroTime': [SqlType.time, (count: number) => clock(BigInt(count))],
-  'time.NanoTime': [SqlType.time, (count: number) => clock(fromNanos(count))],
+  'time.Time': [SqlType.time, (count: number) => formatTimeOfDay(fromMillis(count))],
+  'time.MicroTime': [SqlType.time, (count: number) => formatTimeOfDay(BigInt(count))],
+  'time.NanoTime': [SqlType.time, (count: number) => formatTimeOfDay(fromNanos(count))],
   'time.IsoTime': [SqlType.time, (text: string) => text.replace(/Z$/, '')],
   'time.ZonedTime': [SqlType.zonedTime, (text: string) => text.replace(/Z$/, '')],
   'time.Timestamp': [SqlType.timestamp, (count: number) => sqlTime(fromMillis(count))],
@@ -51,11 +51,11 @@ const CONVERSIONS: Readonly<Record<string, Conversion>> = {
   'time.NanoTimestamp': [SqlType.timestamp, (count: number) => sqlTime(fromNanos(count))],
   'time.IsoTimestamp': [SqlType.timestamp, (text: string) => sqlTime(fromIso(text))],
   'time.ZonedTimestamp': [SqlType.zonedTimestamp, (text: string) => sqlTime(fromIso(text))],
-  'time.MicroDuration': [SqlType.interval, (count: number) => clock(BigInt(count))],
+  'time.MicroDuration': [SqlType.interval, (count: number) => formatTimeOfDay(BigInt(count))],
   'time.Interval': [SqlType.interval, String],
   'data.Json': [SqlType.json, String],
   'data.Uuid': [SqlType.uuid, String],
-  'data.Bits': [SqlType.bits, bits],
+  'data.Bits': [SqlType.bits, formatBits],
   'data.VariableScaleDecimal': [
     SqlType.decimal,
     ({ value, scale }: Fields) => decimalToText(value as Buffer, Number(scale)),

@@ -34,7 +34,7 @@ export function statementOf(
 export function createTable(database: Database, { table, keys, nonKeyCells }: SinkRow): string {
   const columns = [...keys, ...(nonKeyCells ?? [])].map((cell) => {
     const isRequired = keys.includes(cell) || (cell.schema?.optional !== true && cell.schema?.default === undefined)
-    return `${definition(database, cell, keys.includes(cell))}${isRequired ? ' NOT NULL' : ''}`
+    return `${columnDefinition(database, cell, keys.includes(cell))}${isRequired ? ' NOT NULL' : ''}`
   })
   if (keys.length > 0) columns.push(`PRIMARY KEY (${keys.map(({ column }) => quoteIdentifier(column)).join(', ')})`)
   return `CREATE TABLE ${database.table(table)} (${columns.join(', ')})`
@@ -42,10 +42,10 @@ export function createTable(database: Database, { table, keys, nonKeyCells }: Si
 
 /** The column must be nullable, because existing rows have no value for it. */
 export function addColumn(database: Database, table: string, cell: Cell): string {
-  return `ALTER TABLE ${database.table(table)} ADD COLUMN ${definition(database, cell, false)}`
+  return `ALTER TABLE ${database.table(table)} ADD COLUMN ${columnDefinition(database, cell, false)}`
 }
 
-function definition(database: Database, { column, schema }: Cell, isKey: boolean): string {
+function columnDefinition(database: Database, { column, schema }: Cell, isKey: boolean): string {
   if (schema === null) {
     throw new ConfigError(`the column ${column} cannot be created, because the records have no schema with its type`)
   }

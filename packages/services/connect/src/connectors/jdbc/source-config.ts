@@ -45,7 +45,7 @@ export function parseMapping(entry: string): readonly [pattern: string, columns:
   return [entry.slice(0, Math.max(at, 0)).trim(), columns.split('|').map((name) => name.trim())]
 }
 
-function mappings(doc: string): ConfigKey<readonly string[]> {
+function mappingsSetting(doc: string): ConfigKey<readonly string[]> {
   const check = (all: readonly string[]): string | null => {
     const found = all.map((entry) => parseMapping(entry)[0])
     return found.includes('') ? 'Expected a table pattern, a colon and the columns' : validatePatterns(found)
@@ -83,13 +83,13 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   'incrementing.column.name': string('A strictly increasing column. Default: the auto-increment column.', {
     default: '',
   }),
-  'incrementing.column.mapping': mappings('The incrementing column for each table, as `PATTERN:COLUMN`.'),
+  'incrementing.column.mapping': mappingsSetting('The incrementing column for each table, as `PATTERN:COLUMN`.'),
   'incrementing.initial': exactLong('The value after which to start reading if no offset is stored.', { default: -1n }),
   'timestamp.column.name': list(
     'The column that stores the last modification time. If several are listed, the first non-null value is used.',
     { default: [] },
   ),
-  'timestamp.columns.mapping': mappings('The timestamp columns for each table, as `PATTERN:[COLUMN|COLUMN]`.'),
+  'timestamp.columns.mapping': mappingsSetting('The timestamp columns for each table, as `PATTERN:[COLUMN|COLUMN]`.'),
   'timestamp.initial': long(
     'The time after which to start reading if no offset is stored, in epoch milliseconds. -1: now.',
     {

@@ -34,10 +34,10 @@ const VERSION = 0
 
 export function writeOffsetSync(sync: OffsetSync): EncodedRecord & { readonly headers: Record<string, Buffer> } {
   return {
-    key: Buffer.concat([string(sync.topic), int(sync.partition, 4)]),
-    value: Buffer.concat([long(sync.upstream), long(sync.downstream)]),
+    key: Buffer.concat([encodeString(sync.topic), encodeInt(sync.partition, 4)]),
+    value: Buffer.concat([encodeLong(sync.upstream), encodeLong(sync.downstream)]),
     headers: {
-      [COUNT_HEADER]: long(sync.count),
+      [COUNT_HEADER]: encodeLong(sync.count),
       ...(sync.position && { [POSITION_HEADER]: Buffer.from(JSON.stringify(writeSourcePosition(sync.position))) }),
     },
   }
@@ -66,8 +66,8 @@ export function writeCheckpoint({
   metadata,
 }: Checkpoint): EncodedRecord {
   return {
-    key: Buffer.concat([string(group), string(topic), int(partition, 4)]),
-    value: Buffer.concat([int(VERSION, 2), long(upstream), long(downstream), string(metadata)]),
+    key: Buffer.concat([encodeString(group), encodeString(topic), encodeInt(partition, 4)]),
+    value: Buffer.concat([encodeInt(VERSION, 2), encodeLong(upstream), encodeLong(downstream), encodeString(metadata)]),
   }
 }
 
@@ -81,26 +81,26 @@ export function readCheckpoint(record: Pick<ConsumerRecord, 'key' | 'value'>): C
 
 export function writeHeartbeat(source: string, target: string, timestamp: number): EncodedRecord {
   return {
-    key: Buffer.concat([string(source), string(target)]),
-    value: Buffer.concat([int(VERSION, 2), long(timestamp)]),
+    key: Buffer.concat([encodeString(source), encodeString(target)]),
+    value: Buffer.concat([encodeInt(VERSION, 2), encodeLong(timestamp)]),
   }
 }
 
-function int(value: number, size: 2 | 4): Buffer {
+function encodeInt(value: number, size: 2 | 4): Buffer {
   const bytes = Buffer.alloc(size)
   bytes.writeIntBE(value, 0, size)
   return bytes
 }
 
-function long(value: number): Buffer {
+function encodeLong(value: number): Buffer {
   const bytes = Buffer.alloc(8)
   bytes.writeBigInt64BE(BigInt(value))
   return bytes
 }
 
-function string(value: string): Buffer {
+function encodeString(value: string): Buffer {
   const bytes = Buffer.from(value)
-  return Buffer.concat([int(bytes.length, 2), bytes])
+  return Buffer.concat([encodeInt(bytes.length, 2), bytes])
 }
 
 function tryDecode<T>(

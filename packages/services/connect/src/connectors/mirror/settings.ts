@@ -23,7 +23,12 @@ const replicas = (what: string, defaultValue: number): ConfigKey<number> =>
 
 type Periodic<N extends string> = Record<`${N}.enabled`, boolean> & Record<`${N}.interval.seconds`, number>
 
-function periodic<N extends string>(name: N, what: string, seconds: number, isOn = true): ConfigDefOf<Periodic<N>> {
+function periodicJobSettings<N extends string>(
+  name: N,
+  what: string,
+  seconds: number,
+  isOn = true,
+): ConfigDefOf<Periodic<N>> {
   return {
     [`${name}.enabled`]: boolean(`Whether the connector ${what}.`, { default: isOn }),
     [`${name}.interval.seconds`]: long(`How often the connector ${what}.`, { default: seconds }),
@@ -103,9 +108,9 @@ export interface CopyConfig
 export const copyConfig: ConfigDefOf<CopyConfig> = {
   ...topicsConfig,
   'replication.factor': replicas('new topics in the target', 2),
-  ...periodic('refresh.topics', 'looks for new topics and partitions', 600),
-  ...periodic('sync.topic.configs', 'syncs topic configs', 600),
-  ...periodic('sync.topic.acls', 'syncs topic ACLs, except for write permissions', 600),
+  ...periodicJobSettings('refresh.topics', 'looks for new topics and partitions', 600),
+  ...periodicJobSettings('sync.topic.configs', 'syncs topic configs', 600),
+  ...periodicJobSettings('sync.topic.acls', 'syncs topic ACLs, except for write permissions', 600),
   'config.properties.exclude': patterns(
     'Patterns for topic configs that are not copied.',
     'follower.replication.throttled.replicas leader.replication.throttled.replicas message.timestamp.difference.max.ms log.message.timestamp.before.max.ms log.message.timestamp.after.max.ms message.timestamp.type unclean.leader.election.enable min.insync.replicas',
@@ -142,9 +147,9 @@ export const checkpointConfig: ConfigDefOf<CheckpointConfig> = {
   ...topicsConfig,
   groups: patterns('Patterns for the groups whose offsets are translated.', '.*'),
   'groups.exclude': patterns('Patterns for groups to exclude.', 'console-consumer-.* connect-.* __.*'),
-  ...periodic('refresh.groups', 'looks for new groups', 600),
-  ...periodic('emit.checkpoints', 'writes checkpoints', 60),
-  ...periodic(
+  ...periodicJobSettings('refresh.groups', 'looks for new groups', 600),
+  ...periodicJobSettings('emit.checkpoints', 'writes checkpoints', 60),
+  ...periodicJobSettings(
     'sync.group.offsets',
     'commits the translated offsets for groups without members in the target',
     60,
@@ -159,7 +164,7 @@ export interface HeartbeatConfig extends FlowConfig, Periodic<'emit.heartbeats'>
 
 export const heartbeatConfig: ConfigDefOf<HeartbeatConfig> = {
   ...flowConfig,
-  ...periodic('emit.heartbeats', 'writes heartbeats', 1),
+  ...periodicJobSettings('emit.heartbeats', 'writes heartbeats', 1),
   'heartbeats.topic.replication.factor': replicas('the heartbeat topic', 3),
 }
 

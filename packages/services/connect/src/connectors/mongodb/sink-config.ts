@@ -18,7 +18,7 @@ export interface MongoSinkConfig {
 const SINK = 'com.mongodb.kafka.connect.sink'
 
 /** The first class is the default. */
-function choice(doc: string, space: string, names: readonly string[]): ConfigKey<string> {
+function choiceSetting(doc: string, space: string, names: readonly string[]): ConfigKey<string> {
   const classes = names.map((name) => `${SINK}.${space}.${name}Strategy`)
   return className(doc, { default: classes[0]!, oneOf: classes })
 }
@@ -30,7 +30,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
   'connection.uri': uriKey,
   database: string('The database to write to.'),
   collection: string('The collection to write to. Default: the topic name.', { default: '' }),
-  'document.id.strategy': choice('Where the `_id` of a document comes from.', 'processor.id.strategy', [
+  'document.id.strategy': choiceSetting('Where the `_id` of a document comes from.', 'processor.id.strategy', [
     'BsonOid',
     'Uuid',
     'KafkaMetaData',
@@ -57,7 +57,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     check: (names: readonly string[]) =>
       /[.*]/.test(names.join()) ? 'Only plain field names are supported, without . or *' : null,
   }),
-  'writemodel.strategy': choice('How each record is applied to its document.', 'writemodel.strategy', [
+  'writemodel.strategy': choiceSetting('How each record is applied to its document.', 'writemodel.strategy', [
     'DefaultWriteModel',
     'ReplaceOneDefault',
     'InsertOneDefault',

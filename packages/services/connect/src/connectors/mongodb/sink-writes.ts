@@ -63,14 +63,14 @@ function writeByModel(model: string, id: unknown, fields: BsonDocument): Write {
           'ReplaceOneBusinessKeyStrategy requires an id with fields. Use PartialValueStrategy, and set document.id.strategy.overwrite.existing',
         )
       }
-      return replace(equalityFilter(id), fields)
+      return replaceWrite(equalityFilter(id), fields)
     default:
-      return replace(filter, document)
+      return replaceWrite(filter, document)
   }
 }
 
 /** The server would execute a replacement that begins with an operator such as `$inc`. */
-function replace(filter: Document, replacement: BsonDocument): Write {
+function replaceWrite(filter: Document, replacement: BsonDocument): Write {
   const [first = ''] = replacement.keys()
   if (first.startsWith('$')) throw new DataError('the first field of a document cannot begin with $')
   return { replaceOne: { filter, replacement, upsert: true } }
@@ -147,7 +147,7 @@ function writeOfEvent(event: BsonDocument): Write | null {
   }
   const filter = equalityFilter(documentKey)
   if (operationType === 'delete') return { deleteOne: { filter } }
-  if (isDocument(fullDocument)) return replace(filter, fullDocument)
+  if (isDocument(fullDocument)) return replaceWrite(filter, fullDocument)
   if (!isDocument(updateDescription)) throw new DataError('the event has neither fullDocument nor updateDescription')
   const {
     updatedFields = new Map(),

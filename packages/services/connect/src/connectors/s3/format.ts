@@ -30,7 +30,7 @@ const unescapeSeparator = (text: string): string =>
   text.replaceAll(/\\([nrt])/g, (_, letter: string) => ESCAPES[letter]!)
 
 /** Each value is followed by `separator`. */
-function lines(separator: string, lineOf: (record: SinkRecord) => Uint8Array): FileContent {
+function lineDelimitedContent(separator: string, lineOf: (record: SinkRecord) => Uint8Array): FileContent {
   const end = Buffer.from(separator)
   const parts: Uint8Array[] = []
   return { add: (record) => void parts.push(lineOf(record), end), bytes: () => Buffer.concat(parts) }
@@ -61,14 +61,16 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
     create: (_schema, config) => {
       const decimals = config['json.decimal.format'].toUpperCase() as 'BASE64' | 'NUMERIC'
       const options = { decimals, useDefaults: 'if-required' } as const
-      return lines('\n', ({ value, valueSchema }) => Buffer.from(JSON.stringify(toJson(valueSchema, value, options))))
+      return lineDelimitedContent('\n', ({ value, valueSchema }) =>
+        Buffer.from(JSON.stringify(toJson(valueSchema, value, options))),
+      )
     },
   },
   ByteArrayFormat: {
     extension: '.bin',
     hasSchema: false,
     create: (_schema, config) =>
-      lines(unescapeSeparator(config['format.bytearray.separator']), ({ value }) => {
+      lineDelimitedContent(unescapeSeparator(config['format.bytearray.separator']), ({ value }) => {
         if (value instanceof Uint8Array) return value
         throw new DataError('ByteArrayFormat requires values that are bytes. Set value.converter to ByteArrayConverter')
       }),

@@ -60,7 +60,7 @@ export function AddRules(): VNode {
       </div>
       {error.value !== null && <Failure text={error.value} />}
       <form class="form" onSubmit={(event) => void add(event)}>
-        <Text name="user" label="User" />
+        <TextField name="user" label="User" />
         <fieldset>
           <legend>Access to grant</legend>
           {presets.map(({ id, label, explanation }) => (
@@ -79,11 +79,11 @@ export function AddRules(): VNode {
         {isOther && <CustomAclFields resource={resource} />}
         {(!isOther || resource !== 'cluster') && (
           <div class="line">
-            <Text name="name" label={isOther ? `Name of the ${kind(resource)}` : 'Topic'} />
-            <Check name="begins" label="Match as a prefix" />
+            <TextField name="name" label={isOther ? `Name of the ${kind(resource)}` : 'Topic'} />
+            <Checkbox name="begins" label="Match as a prefix" />
           </div>
         )}
-        {query('for') === '' && <Text name="group" label="Consumer group" />}
+        {query('for') === '' && <TextField name="group" label="Consumer group" />}
         <div>
           <p class="soft">ACLs to create:</p>
           <ul>
@@ -130,12 +130,12 @@ function CustomAclFields({ resource }: { readonly resource: string }): VNode {
           ))}
         </select>
       </label>
-      <Check name="deny" label="Deny instead of allow (overrides other ACLs)" />
+      <Checkbox name="deny" label="Deny instead of allow (overrides other ACLs)" />
     </>
   )
 }
 
-function Text({ name, label }: { readonly name: string; readonly label: string }): VNode {
+function TextField({ name, label }: { readonly name: string; readonly label: string }): VNode {
   return (
     <label class="line">
       {label}
@@ -151,7 +151,7 @@ function Text({ name, label }: { readonly name: string; readonly label: string }
   )
 }
 
-function Check({ name, label }: { readonly name: string; readonly label: string }): VNode {
+function Checkbox({ name, label }: { readonly name: string; readonly label: string }): VNode {
   return (
     <label class="check">
       <input

@@ -50,7 +50,7 @@ export function CheckAccess(): VNode {
         <span>?</span>
       </form>
       {user !== '' && name !== '' && (
-        <Verdict key={`${user} ${operation} ${resource} ${name}`} request={{ user, operation, resource, name }} />
+        <AccessVerdict key={`${user} ${operation} ${resource} ${name}`} request={{ user, operation, resource, name }} />
       )}
     </>
   )
@@ -63,7 +63,7 @@ interface AccessRequest {
   readonly name: string
 }
 
-function Verdict({ request }: { readonly request: AccessRequest }): VNode | null {
+function AccessVerdict({ request }: { readonly request: AccessRequest }): VNode | null {
   const { user, operation, resource, name } = request
   const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name })
   const { data, error, errorCode } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value

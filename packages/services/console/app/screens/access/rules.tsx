@@ -14,7 +14,7 @@ const columns: readonly Column<AclRow>[] = [
   { id: 'may', head: 'Permission', sortKey: describePermission, cell: (acl) => <Permission acl={acl} /> },
   { id: 'what', head: 'Resource', sortKey: describeResource, cell: describeResource },
   { id: 'host', head: 'Host', kind: 'soft wide', cell: ({ host }) => (host === '*' ? 'any host' : host) },
-  { id: 'delete', head: <span class="hidden">Delete</span>, kind: 'n', cell: (acl) => <Delete acl={acl} /> },
+  { id: 'delete', head: <span class="hidden">Delete</span>, kind: 'n', cell: (acl) => <DeleteAclButton acl={acl} /> },
 ]
 
 function Permission({ acl }: { readonly acl: AclRow }): VNode {
@@ -27,7 +27,7 @@ function Permission({ acl }: { readonly acl: AclRow }): VNode {
   )
 }
 
-function Delete({ acl }: { readonly acl: AclRow }): VNode {
+function DeleteAclButton({ acl }: { readonly acl: AclRow }): VNode {
   const run = async (): Promise<void> => {
     await call('/api/acls', { method: 'DELETE', body: acl })
   }

@@ -21,10 +21,10 @@ const columns: readonly Column<UserRow>[] = [
       </a>
     ),
   },
-  { id: 'actions', head: <span class="hidden">Change</span>, kind: 'n', cell: (user) => <Change user={user} /> },
+  { id: 'actions', head: <span class="hidden">Change</span>, kind: 'n', cell: (user) => <UserActions user={user} /> },
 ]
 
-function Change({ user: { name } }: { readonly user: UserRow }): VNode {
+function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
   const remove = async (): Promise<void> => {
     await call(`/api/users/${encodeURIComponent(name)}`, { method: 'DELETE', body: {} })
   }
@@ -32,7 +32,7 @@ function Change({ user: { name } }: { readonly user: UserRow }): VNode {
     <>
       <Action label="New password" kind="small" title={`New password for ${name}`} run={setPassword}>
         <input type="hidden" name="name" value={name} />
-        <Password />
+        <PasswordField />
         <p>Existing connections stay open. Clients need the new password when they reconnect.</p>
       </Action>{' '}
       <Action label="Delete" kind="small" title={`Delete the user ${name}?`} run={remove}>
@@ -46,7 +46,7 @@ async function setPassword(fields: FormData): Promise<void> {
   await call('/api/users', { method: 'POST', body: { name: fields.get('name'), password: fields.get('password') } })
 }
 
-function Password(): VNode {
+function PasswordField(): VNode {
   return (
     <label class="line">
       Password
@@ -68,7 +68,7 @@ export function Users(): VNode {
               Name
               <input class="field" name="name" required autocomplete="off" spellcheck={false} />
             </label>
-            <Password />
+            <PasswordField />
           </Action>
         )}
       </AccessHead>

@@ -67,12 +67,12 @@ export function Audit(): VNode {
         <h1>Audit</h1>
       </div>
       {isRefused ? (
-        <Empty
+        <EmptyState
           title="You are not authorized to view the audit log"
           text="The audit log requires ALTER on the cluster."
         />
       ) : data?.entries === null ? (
-        <Empty
+        <EmptyState
           title="The audit log is not available here"
           text="Open the built-in console of an Ottla broker to review changes and denied requests."
         />
@@ -81,7 +81,7 @@ export function Audit(): VNode {
           <Summary data={data} />
           {error !== null && <Failure text={error} />}
           {data?.entries.length === 0 ? (
-            <Empty
+            <EmptyState
               title="No audit events yet"
               text="An entry appears when a user logs in, changes the cluster, exports records or is denied access."
             />
@@ -187,7 +187,7 @@ function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode
   )
 }
 
-function Empty({ title, text }: { readonly title: string; readonly text: string }): VNode {
+function EmptyState({ title, text }: { readonly title: string; readonly text: string }): VNode {
   return (
     <section class="empty">
       <h2>{title}</h2>

@@ -31,10 +31,10 @@ const columns: readonly Column<ConnectorKind>[] = [
 
 export function CreateConnector(): VNode {
   const kind = query('kind')
-  return kind === '' ? <Kinds /> : <ConnectorForm key={kind} kind={kind} />
+  return kind === '' ? <PluginList /> : <ConnectorForm key={kind} kind={kind} />
 }
 
-function Kinds(): VNode {
+function PluginList(): VNode {
   const { data, error, errorCode } = useLive<ConnectorKinds>('/api/connector-kinds').value
   const isSelected = pageFilter()
   const shown = data?.kinds.filter((kind) => isSelected(kind.name, kind.type, explanationOf(kind.name))) ?? null

@@ -70,7 +70,7 @@ export function Connectors(): VNode {
         {failed.length > 0 && <span class="bad-text">{failed.length} failed</span>}
       </p>
       {error !== null && <ConnectFailure text={error} code={errorCode} />}
-      {failed.length > 0 && <Failed connectors={failed} />}
+      {failed.length > 0 && <FailedConnectors connectors={failed} />}
       {connectors?.length === 0 && (
         <section class="empty">
           <h2>No connectors yet</h2>
@@ -92,7 +92,7 @@ export function Connectors(): VNode {
 
 const MAX_SHOWN_FAILURES = 5
 
-function Failed({ connectors }: { readonly connectors: readonly ConnectorRow[] }): VNode {
+function FailedConnectors({ connectors }: { readonly connectors: readonly ConnectorRow[] }): VNode {
   return (
     <section aria-labelledby="failed">
       <h2 id="failed">Needs attention</h2>

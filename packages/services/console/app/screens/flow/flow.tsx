@@ -34,12 +34,12 @@ export function Flow(): VNode {
           <Choice label="Flow type" name="of" options={SUBJECTS} />
         </div>
       </div>
-      {query('of') === 'tags' ? <TaggedFields /> : <Records />}
+      {query('of') === 'tags' ? <TaggedFields /> : <RecordFlowView />}
     </>
   )
 }
 
-function Records(): VNode {
+function RecordFlowView(): VNode {
   const { data, error } = useLive<FlowData>('/api/flow').value
   const isUser = (overview.value.data?.user ?? null) !== null
   return (
@@ -85,7 +85,7 @@ function FilteredGraph({ graph }: { readonly graph: Graph }): VNode {
         {focus === '' ? (
           <Filter placeholder="Filter by topic, group or client" />
         ) : (
-          <Focus node={graph.nodes.find(({ key }) => key === focus)} />
+          <FocusedNode node={graph.nodes.find(({ key }) => key === focus)} />
         )}
         <div class="end wide">
           <Choice label="View" name="view" options={VIEWS} />
@@ -106,7 +106,7 @@ function FilteredGraph({ graph }: { readonly graph: Graph }): VNode {
   )
 }
 
-function Focus({ node }: { readonly node: FlowNode | undefined }): VNode {
+function FocusedNode({ node }: { readonly node: FlowNode | undefined }): VNode {
   return (
     <>
       <span class="flow-focus">

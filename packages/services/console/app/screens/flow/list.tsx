@@ -20,11 +20,11 @@ export function FlowList({ graph, kind: classes }: { readonly graph: Graph; read
           <span class={isBad ? 'warn-text' : 'soft'}>
             {kind === 'producer' || kind === 'connector' ? note : `${kind}, ${note}`}
           </span>
-          <Names
+          <NodeNames
             words={kind === 'topic' ? '← written by' : '← reads'}
             nodes={nodes.filter((node) => linked(node.key, key))}
           />
-          <Names
+          <NodeNames
             words={kind === 'topic' ? '→ read by' : '→ writes'}
             nodes={nodes.filter((node) => linked(key, node.key))}
           />
@@ -34,7 +34,7 @@ export function FlowList({ graph, kind: classes }: { readonly graph: Graph; read
   )
 }
 
-function Names({ words, nodes }: { readonly words: string; readonly nodes: readonly FlowNode[] }): VNode | null {
+function NodeNames({ words, nodes }: { readonly words: string; readonly nodes: readonly FlowNode[] }): VNode | null {
   if (nodes.length === 0) return null
   return (
     <p class="soft">

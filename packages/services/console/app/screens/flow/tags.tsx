@@ -41,12 +41,12 @@ export function TaggedFields(): VNode {
           </p>
         </section>
       )}
-      {data !== null && data.paths.length > 0 && <Path {...data} />}
+      {data !== null && data.paths.length > 0 && <TagPath {...data} />}
     </>
   )
 }
 
-function Path({ flow, paths }: TagFlow): VNode {
+function TagPath({ flow, paths }: TagFlow): VNode {
   const { tag, stops } = paths.find((path) => path.tag === query('tag')) ?? paths[0]!
   const byKey = new Map(stops.map((stop) => [`${stop.kind}:${stop.name}`, stop]))
   const groups = new Map(flow.groups.map((group) => [group.id, group]))

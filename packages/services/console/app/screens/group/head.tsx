@@ -28,7 +28,7 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
         <h1>{id}</h1>
         {data !== null && <GroupState status={data.group.status} />}
         <span class="end" />
-        {data !== null && data.group.members === 0 && <Delete id={id} />}
+        {data !== null && data.group.members === 0 && <DeleteGroupButton id={id} />}
         {data !== null && (
           <a class="button" href={`/groups/${path}/move`}>
             Reset offsets
@@ -89,7 +89,7 @@ function Summary({ data }: { readonly data: GroupPage | null }): VNode {
   )
 }
 
-function Delete({ id }: { readonly id: string }): VNode {
+function DeleteGroupButton({ id }: { readonly id: string }): VNode {
   const run = async (): Promise<void> => {
     await call(`/api/groups/${encodeGroupSegment(id)}`, { method: 'DELETE', body: {} })
     navigate('/groups')

@@ -21,7 +21,7 @@ export function Positions({ data }: { readonly data: GroupPage }): VNode {
   return (
     <>
       {data.group.topics.map((topic) => (
-        <Topic key={topic} topic={topic} data={data} />
+        <TopicOffsets key={topic} topic={topic} data={data} />
       ))}
     </>
   )
@@ -32,7 +32,7 @@ interface TopicProps {
   readonly data: GroupPage
 }
 
-function Topic({ topic, data }: TopicProps): VNode {
+function TopicOffsets({ topic, data }: TopicProps): VNode {
   const { parts, members } = data
   const { lateMs } = data.group
   const topicPartitions = parts.filter((part) => part.topic === topic)

@@ -23,10 +23,10 @@ const columns: readonly Column<PlannedPosition>[] = [
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   { id: 'before', head: 'Current', kind: 'n data wide', cell: ({ before }) => before ?? UNKNOWN },
   { id: 'offset', head: 'New', kind: 'n data', cell: ({ offset }) => offset },
-  { id: 'effect', head: 'Effect', kind: 'soft', cell: effect },
+  { id: 'effect', head: 'Effect', kind: 'soft', cell: describeEffect },
 ]
 
-function effect({ before, offset }: PlannedPosition): string {
+function describeEffect({ before, offset }: PlannedPosition): string {
   const step = Number(BigInt(offset) - BigInt(before ?? 0))
   if (before === null) return 'sets the initial offset'
   if (step === 0) return 'stays'

@@ -71,7 +71,7 @@ function SubTopology({ steps, width, isRunning }: SubTopologyProps): VNode {
   return (
     <section class="steps" aria-label={title} style={{ '--lanes': `${width}px` }}>
       <h2>{title}</h2>
-      <Lines steps={steps} width={width} />
+      <Edges steps={steps} width={width} />
       <table>
         <thead>
           <tr>
@@ -91,7 +91,7 @@ function SubTopology({ steps, width, isRunning }: SubTopologyProps): VNode {
                 {step.parents.length > 0 && <span class="hidden"> after {step.parents.map(stepName).join(', ')}</span>}
               </td>
               <td class="wide soft">
-                <Uses step={step} />
+                <StepResources step={step} />
               </td>
               <td class="n">{known(rate(step.rate))}</td>
               <td class="n wide soft" title={known(exact(step.records))}>
@@ -114,7 +114,7 @@ function SubTopology({ steps, width, isRunning }: SubTopologyProps): VNode {
   )
 }
 
-function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNode {
+function StepResources({ step: { type, topics, stores } }: { readonly step: Step }): VNode {
   if (topics.length === 0) return <>{stores.length > 0 && `uses the store ${stores.join(', ')}`}</>
   return (
     <>
@@ -132,7 +132,7 @@ function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNod
 }
 
 /** Draws the edges. Sources and sinks are filled dots. */
-function Lines({ steps, width }: Omit<SubTopologyProps, 'isRunning'>): VNode {
+function Edges({ steps, width }: Omit<SubTopologyProps, 'isRunning'>): VNode {
   const lanes = assignLanes(steps)
   const point = (row: number): [x: number, y: number] => [(lanes[row]! + 0.5) * LANE_PX, (row + 0.5) * ROW_PX]
   const line = (from: number, to: number): string => {

@@ -13,7 +13,7 @@ import { navigate, query } from '../../state/route.ts'
 
 const DEFAULT_MB = '50'
 
-function changed(old: string, next: string): VNode {
+function renderChange(old: string, next: string): VNode {
   if (old === next) return <span class="dim">{old}</span>
   return (
     <>
@@ -25,7 +25,7 @@ function changed(old: string, next: string): VNode {
 const change =
   (valueOf: (load: BrokerLoad) => string) =>
   ({ before, after }: PlannedBroker): VNode =>
-    changed(valueOf(before), valueOf(after))
+    renderChange(valueOf(before), valueOf(after))
 
 const brokerColumns: readonly Column<PlannedBroker>[] = [
   { id: 'broker', head: 'Broker', cell: ({ id }) => <span class="name">{id}</span> },
@@ -37,7 +37,7 @@ const brokerColumns: readonly Column<PlannedBroker>[] = [
     kind: 'n',
     cell: ({ before, after }) => (
       <span title={`${exact(before.bytes)} → ${exactBytes(after.bytes)}`}>
-        {changed(bytes(before.bytes), bytes(after.bytes))}
+        {renderChange(bytes(before.bytes), bytes(after.bytes))}
       </span>
     ),
   },
@@ -50,13 +50,13 @@ const moveColumns: readonly Column<PlannedMove>[] = [
     id: 'leader',
     head: 'Leader',
     kind: 'n',
-    cell: ({ leader, target }) => changed(String(leader ?? 'none'), String(target[0])),
+    cell: ({ leader, target }) => renderChange(String(leader ?? 'none'), String(target[0])),
   },
   {
     id: 'brokers',
     head: 'Brokers',
     kind: 'n',
-    cell: ({ replicas, target }) => changed(replicas.join(', '), target.join(', ')),
+    cell: ({ replicas, target }) => renderChange(replicas.join(', '), target.join(', ')),
   },
 ]
 

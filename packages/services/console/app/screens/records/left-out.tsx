@@ -5,15 +5,17 @@ import { describeSkipped } from '../../../src/records/left-out.ts'
 /** Names the partitions whose records are missing in the list. */
 export function SkippedPartitionsNotice({ leftOut }: { readonly leftOut: readonly SkippedPartition[] }): VNode | null {
   if (leftOut.length === 0) return null
-  return <Incomplete text={`${describeSkipped(leftOut)} These records are missing from the list and its export.`} />
+  return (
+    <IncompleteNotice text={`${describeSkipped(leftOut)} These records are missing from the list and its export.`} />
+  )
 }
 
 export function UndecodedNotice({ reason }: { readonly reason: string | null }): VNode | null {
   if (reason === null) return null
-  return <Incomplete text={`The filter could not decode some values, so matches may be missing. ${reason}`} />
+  return <IncompleteNotice text={`The filter could not decode some values, so matches may be missing. ${reason}`} />
 }
 
-function Incomplete({ text }: { readonly text: string }): VNode {
+function IncompleteNotice({ text }: { readonly text: string }): VNode {
   return (
     <div class="gap">
       <div class="notice" role="status">

@@ -48,7 +48,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         ))}
       </select>
       <PartitionField key={`partition ${start}`} search={search} />
-      <Position key={start} topic={topic} start={start} search={search} />
+      <PositionInput key={start} topic={topic} start={start} search={search} />
       <input
         class="field filter"
         name="filter"
@@ -80,7 +80,7 @@ interface PositionProps {
   readonly search: (changes: Readonly<Record<string, string>>) => void
 }
 
-function Position({ topic, start, search }: PositionProps): VNode | null {
+function PositionInput({ topic, start, search }: PositionProps): VNode | null {
   const at = query('at')
   if (start === 'time') {
     return (

@@ -60,7 +60,9 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
       {problem !== null && <p class="dim">Could not load shared filters. {problem}</p>}
       {all.length === 0 && shared.value?.problem === null && <p class="dim">No saved filters</p>}
       <span class="end">
-        {now !== '' && chosen?.isShared !== true && <Save filter={now} name={chosen?.name ?? null} save={save} />}
+        {now !== '' && chosen?.isShared !== true && (
+          <SaveFilterButton filter={now} name={chosen?.name ?? null} save={save} />
+        )}
         {chosen !== undefined && (
           <Action label="Delete filter" kind="quiet small" title={`Delete the filter "${chosen.name}"`} run={remove}>
             <p class="data">{now}</p>
@@ -83,7 +85,7 @@ interface SaveProps {
   readonly save: (added: NamedFilter, isShared: boolean) => Promise<void>
 }
 
-function Save({ filter, name, save }: SaveProps): VNode {
+function SaveFilterButton({ filter, name, save }: SaveProps): VNode {
   const run = (fields: FormData): Promise<void> =>
     save({ name: (fields.get('name') as string).trim(), filter }, fields.get('for') === 'everybody')
   return (

@@ -50,13 +50,20 @@ export function SchemaChoice({ id, found, isLoading, choose }: ChosenSchema): VN
         Encode the JSON with {id.value === null ? 'the latest schema' : `schema ${id.value}`}
       </label>
       <div class="schema-state" role="status">
-        {isLoading ? <p class="soft">Looking for a schema …</p> : <Found found={found} isUsed={id.value !== null} />}
+        {isLoading ? (
+          <p class="soft">Looking for a schema …</p>
+        ) : (
+          <SchemaLookupResult found={found} isUsed={id.value !== null} />
+        )}
       </div>
     </div>
   )
 }
 
-function Found({ found, isUsed }: Pick<ChosenSchema, 'found'> & { readonly isUsed: boolean }): VNode | null {
+function SchemaLookupResult({
+  found,
+  isUsed,
+}: Pick<ChosenSchema, 'found'> & { readonly isUsed: boolean }): VNode | null {
   if (found === null) return null
   if (found.id === null) return isUsed ? null : <p class="soft">Writing without a schema: {found.problem}</p>
   if (!isUsed) return <p class="warn-text">The topic has a schema. Consumers may fail on values written without it.</p>

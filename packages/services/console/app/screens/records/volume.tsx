@@ -95,7 +95,9 @@ function Histogram({
           <path class="here" d={draw((index) => index === selectedBar)} />
           {isFiltered && <path class="hits" d={marks(records, barAt, bars.length)} />}
         </svg>
-        {isSearching && reached > from && <Reached time={reached} percent={((reached - from) / (end - from)) * 100} />}
+        {isSearching && reached > from && (
+          <ScanPosition time={reached} percent={((reached - from) / (end - from)) * 100} />
+        )}
         <TimeAxis now={end} spanMs={end - from} />
       </figure>
     </div>
@@ -112,7 +114,7 @@ function captionOf({ from, barMs, bars }: Volume, index: number | null): string 
 }
 
 /** The text is on the side of the line that has more room. */
-function Reached({ time, percent }: { readonly time: number; readonly percent: number }): VNode {
+function ScanPosition({ time, percent }: { readonly time: number; readonly percent: number }): VNode {
   const isBefore = percent > 50
   const position = isBefore ? { right: `${Math.max(0, 100 - percent)}%` } : { left: `${percent}%` }
   return (

@@ -268,7 +268,7 @@ function WriteForm(props: FormProps): VNode {
         <a class="button quiet" href={`/topics/${encodeURIComponent(topic)}`}>
           Back to the records
         </a>
-        <Result topic={target.value} result={result.value} />
+        <WriteResult topic={target.value} result={result.value} />
       </div>
     </form>
   )
@@ -338,7 +338,13 @@ function ValueEditor({ topic, form, isBytes }: ValueEditorProps): VNode {
   )
 }
 
-function Result({ topic, result }: { readonly topic: string; readonly result: WrittenRecords | string | null }): VNode {
+function WriteResult({
+  topic,
+  result,
+}: {
+  readonly topic: string
+  readonly result: WrittenRecords | string | null
+}): VNode {
   const shown = useRef<HTMLSpanElement>(null)
   // The result may appear below the edge of the viewport.
   useEffect(() => {

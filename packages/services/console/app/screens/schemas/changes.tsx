@@ -41,7 +41,7 @@ function Changes({ page }: { readonly page: SubjectPage }): VNode {
         <>
           <Compatibility direction="Backward" reader={data.to} writer={data.from} problems={data.backward} />
           <Compatibility direction="Forward" reader={data.from} writer={data.to} problems={data.forward} />
-          <Lines lines={data.lines} />
+          <DiffLines lines={data.lines} />
         </>
       )}
     </>
@@ -67,7 +67,7 @@ function Compatibility({ direction, reader, writer, problems }: CompatibilityPro
   )
 }
 
-function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
+function DiffLines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
   const isChanged = ({ change }: SchemaLine): boolean => change !== 'same'
   if (!lines.some(isChanged)) return <p class="more">These versions are identical.</p>
   const language = detectLanguage(lines[0]!.text)

@@ -145,7 +145,7 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
         {children}
         <div class="verdict" role="status">
           {subject === '' && <p class="is idle">Enter a subject to validate the schema</p>}
-          {verdict !== null && <Verdict of={verdict} />}
+          {verdict !== null && <CompatibilityVerdict of={verdict} />}
         </div>
         {errorText !== null && <Failure text={errorText} />}
         {mayChange ? (
@@ -160,7 +160,7 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
   )
 }
 
-function Verdict({ of: { mistake, problems, sameAs } }: { readonly of: SchemaVerdict }): VNode {
+function CompatibilityVerdict({ of: { mistake, problems, sameAs } }: { readonly of: SchemaVerdict }): VNode {
   if (sameAs !== null) return <p class="is idle">Identical to version {sameAs}</p>
   if (mistake === null && problems.length === 0) return <p class="is ok">Valid and compatible</p>
   return (

@@ -15,7 +15,7 @@ export function SchemaText({ name }: { readonly name: string }): VNode {
 }
 
 export function SchemaTypes({ name }: { readonly name: string }): VNode {
-  return <SubjectFrame name={name}>{(page) => <Types page={page} />}</SubjectFrame>
+  return <SubjectFrame name={name}>{(page) => <GeneratedTypes page={page} />}</SubjectFrame>
 }
 
 /** The version in the URL, or the latest. */
@@ -77,7 +77,7 @@ export function References({ of: { references } }: { readonly of: SchemaVersion 
   )
 }
 
-function Types({ page }: { readonly page: SubjectPage }): VNode {
+function GeneratedTypes({ page }: { readonly page: SubjectPage }): VNode {
   const { data, error } = useLive<SchemaTypeScript>(`${versionPath(page)}/types`).value
   return <Source page={page} text={data?.text ?? null} error={error} />
 }

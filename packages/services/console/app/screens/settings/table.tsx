@@ -104,7 +104,7 @@ const columns = (area: string, change: (body: object) => Promise<void>): readonl
     id: 'change',
     head: <span class="hidden">Change</span>,
     kind: 'n',
-    cell: (setting) => <Change of={setting} run={change} />,
+    cell: (setting) => <SettingChange of={setting} run={change} />,
   },
 ]
 
@@ -135,7 +135,7 @@ interface ChangeProps {
   readonly run: (body: object) => Promise<void>
 }
 
-function Change({ of: setting, run }: ChangeProps): VNode | null {
+function SettingChange({ of: setting, run }: ChangeProps): VNode | null {
   const { name, value, origin, isReadOnly, isSecret, explanation } = setting
   if (isReadOnly) return <span class="dim wide">{origin === 'connector' ? 'fixed' : 'needs a restart'}</span>
   const save = async (fields: FormData): Promise<void> => {

@@ -17,7 +17,7 @@ const topicLinks = (topics: readonly string[]): VNode[] =>
     </span>
   ))
 
-async function control(action: 'pause' | 'resume' | 'terminate', id: string): Promise<void> {
+async function controlQuery(action: 'pause' | 'resume' | 'terminate', id: string): Promise<void> {
   const request = {
     method: 'POST',
     body: { statements: `${action} \`${id}\`` },
@@ -44,15 +44,15 @@ function actions({ id, statement, isPaused }: SqlQueryRow): VNode {
   return (
     <>
       {isPaused ? (
-        <Action key="resume" label="Resume" kind="small" title={`Resume ${id}`} run={() => control('resume', id)}>
+        <Action key="resume" label="Resume" kind="small" title={`Resume ${id}`} run={() => controlQuery('resume', id)}>
           <p>The query resumes from its committed offsets.</p>
         </Action>
       ) : (
-        <Action key="pause" label="Pause" kind="small" title={`Pause ${id}`} run={() => control('pause', id)}>
+        <Action key="pause" label="Pause" kind="small" title={`Pause ${id}`} run={() => controlQuery('pause', id)}>
           <p>The query stops processing on all servers, and keeps its offsets and state.</p>
         </Action>
       )}{' '}
-      <Action label="Terminate" kind="small" title={`Terminate ${id}`} run={() => control('terminate', id)}>
+      <Action label="Terminate" kind="small" title={`Terminate ${id}`} run={() => controlQuery('terminate', id)}>
         <p>The query stops, and its state is deleted. Existing results remain in the sink topic.</p>
         <p class="notes">{statement}</p>
       </Action>

@@ -44,7 +44,11 @@ export function ResultChart({ result }: { readonly result: SqlResult }): VNode |
         </label>
         <span class="soft">{describeOmissions(chart, result)}</span>
       </div>
-      {chart.type === 'lines' ? <Lines chart={chart} measure={measure} /> : <Bars chart={chart} measure={measure} />}
+      {chart.type === 'lines' ? (
+        <LineChartView chart={chart} measure={measure} />
+      ) : (
+        <BarChartView chart={chart} measure={measure} />
+      )}
     </div>
   )
 }
@@ -59,7 +63,7 @@ function describeOmissions(chart: BarChart | LineChart, result: SqlResult): stri
   return notes.join(' ')
 }
 
-function Lines({ chart, measure }: { readonly chart: LineChart; readonly measure: string }): VNode {
+function LineChartView({ chart, measure }: { readonly chart: LineChart; readonly measure: string }): VNode {
   const { xs, series, timeColumn } = chart
   const from = xs[0]!
   const to = xs.at(-1)!
@@ -96,7 +100,7 @@ function Lines({ chart, measure }: { readonly chart: LineChart; readonly measure
   )
 }
 
-function Bars({ chart: { bars }, measure }: { readonly chart: BarChart; readonly measure: string }): VNode {
+function BarChartView({ chart: { bars }, measure }: { readonly chart: BarChart; readonly measure: string }): VNode {
   const { ticks, positionOf } = valueScale(
     bars.map(({ value }) => value),
     { intervals: 5, format: formatTick },

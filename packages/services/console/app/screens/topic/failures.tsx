@@ -153,7 +153,7 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
   }
   return (
     <Action label={only === null ? 'Redrive all' : 'Redrive'} title={`Redrive ${plural(records, 'record')}`} run={run}>
-      <Target reasons={reasons.filter(({ waiting }) => waiting > 0)} />
+      <RedriveTarget reasons={reasons.filter(({ waiting }) => waiting > 0)} />
       <label class="line">
         Maximum records per second
         <input class="field" name="perSecond" type="number" min={1} placeholder="No limit" />
@@ -169,7 +169,7 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
   )
 }
 
-function Target({ reasons }: { readonly reasons: readonly FailureReason[] }): VNode {
+function RedriveTarget({ reasons }: { readonly reasons: readonly FailureReason[] }): VNode {
   const groups = [...new Set(reasons.flatMap(({ group }) => group ?? []))]
   const isToOriginal = useSignal(false)
   const topic = useSignal(reasons.find(({ origin }) => origin !== null)?.origin ?? '')

@@ -16,13 +16,13 @@ export function PurgeTopic({ topic, readers }: { readonly topic: TopicRow; reado
   }
   return (
     <Action label="Purge" title={`Delete records from ${topic.name}`} typed={topic.name} run={run}>
-      <Amount topic={topic} />
+      <PurgeAmount topic={topic} />
       <p>The records will be permanently deleted. The topic and its settings are kept.{readers}</p>
     </Action>
   )
 }
 
-function Amount({ topic: { records, partitions } }: { readonly topic: TopicRow }): VNode {
+function PurgeAmount({ topic: { records, partitions } }: { readonly topic: TopicRow }): VNode {
   const isAll = useSignal(true)
   const option = (value: boolean, label: string): VNode => (
     <label class="option">

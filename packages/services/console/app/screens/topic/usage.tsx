@@ -38,10 +38,10 @@ const columns: readonly Column<UsageRow>[] = [
 ]
 
 export function TopicUsage({ name }: { readonly name: string }): VNode {
-  return <TopicFrame name={name}>{() => <Uses topic={name} />}</TopicFrame>
+  return <TopicFrame name={name}>{() => <UsageTable topic={name} />}</TopicFrame>
 }
 
-function Uses({ topic }: { readonly topic: string }): VNode {
+function UsageTable({ topic }: { readonly topic: string }): VNode {
   const days = useSignal(7)
   const loaded = useSignal<Live<Usage>>({ data: null, error: null })
   const path = `/api/topics/${encodeURIComponent(topic)}/usage?days=${days.value}`

@@ -43,10 +43,10 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
   const { type, length, labels = [] } = column
   const integer = INTEGERS[type]
   if (type === 'bigint' && column.isUnsigned === true && modes['bigint.unsigned.handling.mode'] === 'precise') {
-    return decimal({ ...column, length: 20, scale: 0 }, 'precise')
+    return decimalType({ ...column, length: 20, scale: 0 }, 'precise')
   }
   if (integer !== undefined) return integerOf(integer, column.isUnsigned === true)
-  if (GEOMETRIES.includes(type)) return geometry(type === 'point')
+  if (GEOMETRIES.includes(type)) return geometryType(type === 'point')
   switch (type) {
     case 'boolean':
       return { schema: { type }, read: (text) => Number(text) !== 0 }
@@ -56,13 +56,13 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
     case 'double':
       return { schema: { type }, read: Number }
     case 'decimal':
-      return decimal(column, modes['decimal.handling.mode'])
+      return decimalType(column, modes['decimal.handling.mode'])
     case 'year':
       return { schema: named('int32', 'io.debezium.time.Year'), read: Number, empty: 0 }
     case 'date':
     case 'time':
     case 'datetime':
-      return time(type, length ?? 0, modes)
+      return timeType(type, length ?? 0, modes)
     case 'timestamp':
       return {
         schema: named('string', 'io.debezium.time.ZonedTimestamp'),
@@ -80,11 +80,14 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
           .flatMap((bit, index) => (bit === '1' ? [index] : [])),
       )
     case 'json':
-      return { ...characters(column, column.charset ?? 'utf8mb4'), schema: named('string', 'io.debezium.data.Json') }
+      return { ...stringType(column, column.charset ?? 'utf8mb4'), schema: named('string', 'io.debezium.data.Json') }
     case 'bit':
-      return bits(length ?? 1)
+      return bitsType(length ?? 1)
     case 'vector':
-      return { schema: { ...named('array', 'io.debezium.data.FloatVector'), items: { type: 'float' } }, read: vector }
+      return {
+        schema: { ...named('array', 'io.debezium.data.FloatVector'), items: { type: 'float' } },
+        read: parseVector,
+      }
     default:
       return stringOrBytes(column, modes)
   }
@@ -96,12 +99,12 @@ function stringOrBytes(column: MySqlColumn, modes: TypeModes): ColumnType {
   if (binary !== undefined) {
     return { schema: { type: 'string' }, read: (text) => binary.read(zeroPadder(binary.size)(text)) }
   }
-  if (charset !== undefined) return characters(column, charset)
+  if (charset !== undefined) return stringType(column, charset)
   if (!/binary$|blob$/.test(type)) throw unsupportedColumnError(column, `the type ${type}`)
   return binaryType(type === 'binary' ? zeroPadder(length) : bytesOf, modes)
 }
 
-function characters(column: MySqlColumn, charset: string): ColumnType {
+function stringType(column: MySqlColumn, charset: string): ColumnType {
   const decode = decoderOf(charset)
   if (decode === null) throw unsupportedColumnError(column, `the character set ${charset}`)
   return { schema: { type: 'string' }, read: (text) => decode(bytesOf(text)) }
@@ -133,7 +136,7 @@ function shortestFloat(value: number): number {
   return Number(float.toPrecision(9))
 }
 
-function decimal({ length, scale = 0 }: MySqlColumn, mode: string): ColumnType {
+function decimalType({ length, scale = 0 }: MySqlColumn, mode: string): ColumnType {
   if (mode === 'string') return { schema: { type: 'string' }, read: String }
   if (mode === 'double') return { schema: { type: 'double' }, read: Number }
   const parameters = { scale: String(scale), 'connect.decimal.precision': String(length) }
@@ -143,7 +146,7 @@ function decimal({ length, scale = 0 }: MySqlColumn, mode: string): ColumnType {
 /** The servers allow 0 as a month or a day. */
 const hasZeros = (text: string): boolean => /^\d{4}-(?:00|\d\d-00)/.test(text)
 
-function time(type: 'date' | 'time' | 'datetime', digits: number, modes: MySqlModes): ColumnType {
+function timeType(type: 'date' | 'time' | 'datetime', digits: number, modes: MySqlModes): ColumnType {
   const mode = modes['time.precision.mode']
   // A MySQL TIME in milliseconds can overflow an int32.
   const wide = mode === 'adaptive' ? 'adaptive_time_microseconds' : mode
@@ -191,7 +194,7 @@ function enumType(
 }
 
 /** The BIT(n) type. Values are little-endian. */
-function bits(length: number): ColumnType {
+function bitsType(length: number): ColumnType {
   if (length === 1) return { schema: { type: 'boolean' }, read: (text) => text !== '\0' }
   const schema = { ...named('bytes', 'io.debezium.data.Bits'), parameters: { length: String(length) } }
   return {
@@ -204,7 +207,7 @@ function bits(length: number): ColumnType {
 }
 
 /** The SRID followed by WKB (well-known binary), both little-endian. */
-function geometry(isPoint: boolean): ColumnType {
+function geometryType(isPoint: boolean): ColumnType {
   const read = (text: string): unknown => {
     const bytes = bytesOf(text)
     // A NOT NULL column that was added later is empty in older rows.
@@ -217,7 +220,7 @@ function geometry(isPoint: boolean): ColumnType {
   return { schema: isPoint ? POINT : GEOMETRY, read, empty: read(nothing) }
 }
 
-function vector(text: string): number[] {
+function parseVector(text: string): number[] {
   const bytes = bytesOf(text)
   return Array.from({ length: bytes.length / 4 }, (_none, index) => shortestFloat(bytes.readFloatLE(index * 4)))
 }

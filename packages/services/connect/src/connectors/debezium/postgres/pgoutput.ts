@@ -74,11 +74,11 @@ export function readMessage(bytes: Buffer): LogMessage | null {
       return { kind: 'message', isTransactional, prefix: cursor.text(), content: cursor.bytes() }
     }
     case 'R':
-      return relation(cursor)
+      return readRelation(cursor)
     case 'I':
     case 'U':
     case 'D':
-      return change(CHANGES[type], cursor)
+      return readChange(CHANGES[type], cursor)
     case 'T': {
       const count = cursor.uint32()
       cursor.letter()
@@ -89,7 +89,7 @@ export function readMessage(bytes: Buffer): LogMessage | null {
   }
 }
 
-function relation(cursor: Cursor): Relation {
+function readRelation(cursor: Cursor): Relation {
   const id = cursor.uint32()
   const schema = cursor.text()
   const table = cursor.text()
@@ -101,7 +101,7 @@ function relation(cursor: Cursor): Relation {
   return { kind: 'relation', id, schema, table, identity, columns }
 }
 
-function change(kind: RowChange['kind'], cursor: Cursor): RowChange {
+function readChange(kind: RowChange['kind'], cursor: Cursor): RowChange {
   const relation = cursor.uint32()
   let before: LogRow | null = null
   let after: LogRow | null = null

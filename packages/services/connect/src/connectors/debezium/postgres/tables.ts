@@ -143,7 +143,7 @@ export class PostgresTables {
         lacksOldValue: !column.isIdentity,
       }
     })
-    return await this.#describe(relation, columns, loggedKey(relation, keyOf(now)))
+    return await this.#describe(relation, columns, keyColumnsFromWal(relation, keyOf(now)))
   }
 
   async #describe(
@@ -197,7 +197,7 @@ function keyOf(columns: readonly ColumnRow[]): string[] {
  * `now` is the table's current key. With the default replica identity, the log flags the primary key at the time of the
  * change, so rows keep their key even if the table has since been altered or dropped.
  */
-function loggedKey({ columns, identity }: Relation, now: readonly string[]): readonly string[] {
+function keyColumnsFromWal({ columns, identity }: Relation, now: readonly string[]): readonly string[] {
   const names = (some: readonly RelationColumn[]): string[] => some.map(({ name }) => name)
   const marked = identity === 'f' ? [] : names(columns.filter(({ isIdentity }) => isIdentity))
   const isUsable = now.length > 0 && now.every((key) => names(columns).includes(key))

@@ -86,26 +86,26 @@ function knownType({ name, modifier, labels }: TypeName, modes: PostgresModes): 
     case null:
       return null
     case 'numeric':
-      return numeric(modifier, modes['decimal.handling.mode'])
+      return numericType(modifier, modes['decimal.handling.mode'])
     case 'money':
-      return money(modes)
+      return moneyType(modes)
     case 'date':
       return temporalType(name, 0, modes['time.precision.mode'], (value) => dayOf(value) * DAY_US)
     case 'time':
       return temporalType(name, digits, modes['time.precision.mode'], timeUs)
     case 'timestamp':
-      return timestamp(digits, modes['time.precision.mode'])
+      return timestampType(digits, modes['time.precision.mode'])
     case 'timestamptz':
       return text('time.ZonedTimestamp', (value) => isoTimestamp(value, digits), '1970-01-01T00:00:00Z')
     case 'interval':
-      return interval(modes['interval.handling.mode'])
+      return intervalType(modes['interval.handling.mode'])
     case 'bit':
     case 'varbit':
-      return bits(modifier)
+      return bitsType(modifier)
     case 'bytea':
       return binaryType((value) => Buffer.from(value.slice(2), 'hex'), modes)
     case 'hstore':
-      return hstore(modes['hstore.handling.mode'])
+      return hstoreType(modes['hstore.handling.mode'])
     default:
       return TYPES.get(name) ?? null
   }
@@ -141,7 +141,7 @@ const VARIABLE_DECIMAL: ColumnType = {
   empty: { scale: 0, value: Buffer.alloc(1) },
 }
 
-function numeric(modifier: number, mode: string): ColumnType {
+function numericType(modifier: number, mode: string): ColumnType {
   const digits = digitsOfNumeric(modifier)
   const empty = decimalToText(Buffer.alloc(1), digits?.scale ?? 0)
   if (mode === 'string') return { ...STRING, read: (value) => NOT_FINITE.get(value) ?? value, empty }
@@ -152,7 +152,7 @@ function numeric(modifier: number, mode: string): ColumnType {
 }
 
 /** Symbols depend on the locale, so only the digits and sign of `-$1,234.50` or `(1.234,50 €)` are used. */
-function money({
+function moneyType({
   moneyScale,
   'money.fraction.digits': scale,
   'decimal.handling.mode': mode,
@@ -172,19 +172,19 @@ const INFINITIES: Readonly<Record<string, readonly [unknown, unknown]>> = {
   'io.debezium.time.IsoTimestamp': ['+292278994-08-16T23:00:00Z', '-292275055-05-16T23:00:00Z'],
 }
 
-function timestamp(digits: number, mode: string): ColumnType {
+function timestampType(digits: number, mode: string): ColumnType {
   const type = temporalType('timestamp', digits, mode, microsOf)
   const ends = INFINITIES[type.schema.name!]
   return { ...type, read: (value) => ends?.[['infinity', '-infinity'].indexOf(value)] ?? type.read(value) }
 }
 
-function interval(mode: string): ColumnType {
+function intervalType(mode: string): ColumnType {
   if (mode === 'string') return text('time.Interval', isoDuration, isoDuration('P'))
   return { schema: named({ type: 'int64' }, 'time.MicroDuration'), read: (value) => integerOf(durationUs(value), 64) }
 }
 
 /** Little-endian, without leading zero bytes. */
-function bits(length: number): ColumnType {
+function bitsType(length: number): ColumnType {
   if (length === 1) return { schema: { type: 'boolean' }, read: (value) => value === '1' }
   const schema = named({ type: 'bytes' }, 'data.Bits')
   const read = (value: string): Buffer => {
@@ -195,7 +195,7 @@ function bits(length: number): ColumnType {
 }
 
 /** Parses values such as `"a"=>"1", "b"=>NULL`. */
-function hstore(mode: string): ColumnType {
+function hstoreType(mode: string): ColumnType {
   const pairs = (value: string): (readonly [string, string | null])[] => {
     const parts = splitElements(value, '=>, ')
     return parts.flatMap((key, index) => (index % 2 === 0 ? [[key!, parts[index + 1] ?? null] as const] : []))

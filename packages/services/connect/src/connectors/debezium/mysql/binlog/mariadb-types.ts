@@ -4,12 +4,12 @@
 export const BINARY_TEXTS: Readonly<
   Record<string, { readonly size: number; readonly read: (bytes: Buffer) => string }>
 > = {
-  uuid: { size: 16, read: uuid },
+  uuid: { size: 16, read: formatUuid },
   inet4: { size: 4, read: (bytes) => bytes.join('.') },
   inet6: { size: 16, read: inet6 },
 }
 
-function uuid(bytes: Buffer): string {
+function formatUuid(bytes: Buffer): string {
   return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 

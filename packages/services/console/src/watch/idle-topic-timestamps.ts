@@ -5,7 +5,7 @@ import { type ClusterSnapshot, POLL_OPTIONS } from './snapshot.ts'
 /** The broker reads one batch per partition, so large clusters are spread over several polls. */
 const PARTITIONS_PER_POLL = 500
 
-export class EarlierWrites {
+export class IdleTopicTimestamps {
   /** By topic id. null if the brokers cannot report it. */
   readonly #times = new Map<string, number | null>()
   #isBusy = false
