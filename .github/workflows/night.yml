@@ -43,11 +43,42 @@ jobs:
           path: storage-campaign.tgz
   mutation:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 350
+    strategy:
+      fail-fast: false
+      matrix:
+        area:
+          - raft
+          - state-machine
+          - coordinators
+          - controller
+          - acls
+          - replication
+          - wal
+          - recovery
+          - producers
+          - retention
+          - tiering
+          - mirror
+          - backup
+          - sasl
+          - broker-security
+          - http
+          - http-client
+          - single-sign-on
+          - watermarks
+          - tokens
+          - sql-statements
+          - masking
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 20
           cache: npm
-      - run: npm run test:mutation
+      - run: npm run test:mutation -- ${{ matrix.area }}
+      - if: always()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: mutation-${{ matrix.area }}
+          path: coverage/mutation/*.html

@@ -1,115 +1,106 @@
-/** The modules whose checks protect data or access, and the tests that must notice when a check is removed. */
+/** The folders whose checks protect data or access, and the tests that must notice when a check is removed. */
 export interface Area {
-  /** Glob patterns, relative to the repository. */
-  readonly modules: readonly string[]
-  readonly tests: readonly string[]
-  /** The lowest acceptable mutation score, in percent. Raise it when the tests improve. */
-  readonly minScore: number
+  /** The package's directory below `packages`. All other paths are relative to its `src`. */
+  readonly workspace: string
+  /** Each folder includes its subfolders, so a new module is covered without being listed. Default: all. */
+  readonly folders?: readonly string[]
+  /** Glob patterns. Default: the tests in `folders`. */
+  readonly tests?: readonly string[]
+  /**
+   * The lowest acceptable score in percent, by glob pattern. Each comes from a measurement of exactly these modules,
+   * which are mutated even if they lie outside `folders`.
+   * An area without a threshold for `total` has not been measured as a whole, and its total is only reported.
+   */
+  readonly minScores?: Readonly<Record<string, number>>
   /** Tests several mutants in one process. A failed test must leave nothing running, as with a simulated clock. */
   readonly reusesProcess?: boolean
 }
 
-/** Selects a whole folder, so that a new module is covered without being listed. */
-const modulesIn = (folder: string): string[] => [`${folder}/**/*.ts`, `!${folder}/**/*.{test,test-support}.ts`]
+const ALL_TESTS = ['**/*.test.ts']
 
 export const AREAS: Readonly<Record<string, Area>> = {
-  tiering: {
-    modules: [
-      'packages/cluster/tiering/src/write/{deleted-topics,deletions,retention,uploads}.ts',
-      'packages/cluster/tiering/src/metadata/lineage.ts',
-      'packages/cluster/tiering/src/read/remote-replica-log.ts',
-    ],
-    tests: ['packages/cluster/tiering/src/**/*.test.ts'],
-    minScore: 75,
-  },
-  mirror: {
-    modules: [
-      'packages/cluster/mirror/src/copy/{mirrored-partition,partition-copy}.ts',
-      'packages/cluster/mirror/src/sync/{acls,promotion,switchover}.ts',
-    ],
-    tests: ['packages/cluster/mirror/src/**/*.test.ts'],
-    minScore: 91,
-  },
-  backup: {
-    modules: [
-      'packages/services/backup/src/create/{partition-backup,records}.ts',
-      'packages/services/backup/src/restore/{partition-restore,target}.ts',
-      'packages/services/backup/src/{archive,transactions}.ts',
-    ],
-    tests: ['packages/services/backup/src/**/*.test.ts'],
-    minScore: 85,
-  },
+  raft: { workspace: 'cluster/raft', reusesProcess: true },
+  'state-machine': { workspace: 'cluster/state-machine', reusesProcess: true },
+  coordinators: { workspace: 'cluster/coordinator', reusesProcess: true },
+  controller: { workspace: 'cluster/controller', reusesProcess: true },
   acls: {
-    modules: ['packages/core/protocol/src/acl-index.ts', 'packages/cluster/controller/src/acls/standard-authorizer.ts'],
-    tests: ['packages/cluster/controller/src/acls/*.test.ts'],
-    minScore: 89,
-  },
-  http: {
-    modules: [
-      'packages/core/http/src/auth/{authenticator,credentials,sender,session-store}.ts',
-      'packages/core/http/src/quota.ts',
-      'packages/clients/service-kit/src/peer-authenticator.ts',
-    ],
-    tests: [
-      'packages/core/http/src/auth/*.test.ts',
-      'packages/core/http/src/quota.test.ts',
-      'packages/clients/service-kit/src/peer-authenticator.test.ts',
-    ],
-    minScore: 77,
-  },
-  sasl: {
-    modules: ['packages/cluster/dispatch/src/sasl/{oauthbearer,plain,scram,session}.ts'],
-    tests: ['packages/cluster/dispatch/src/sasl/*.test.ts'],
-    minScore: 83,
+    workspace: 'cluster/controller',
+    folders: ['acls'],
+    minScores: { '{acls/standard-authorizer,../../../core/protocol/src/acl-index}.ts': 89 },
   },
   replication: {
-    modules: modulesIn('packages/cluster/broker/src/replication'),
+    workspace: 'cluster/broker',
+    folders: ['replication'],
     // The server's cluster tests execute most of this folder, so each survivor would take ten times as long with them.
-    tests: [
-      'packages/cluster/broker/src/replication/**/*.test.ts',
-      'packages/cluster/broker/src/fetch/follower-reads.test.ts',
-    ],
-    minScore: 70,
+    tests: ['replication/**/*.test.ts', 'fetch/follower-reads.test.ts'],
+    minScores: { total: 70 },
     reusesProcess: true,
   },
-  wal: {
-    modules: modulesIn('packages/cluster/log/src/wal'),
-    tests: ['packages/cluster/log/src/**/*.test.ts'],
-    minScore: 71,
-    reusesProcess: true,
-  },
+  wal: { workspace: 'cluster/log', folders: ['wal'], tests: ALL_TESTS, minScores: { total: 71 }, reusesProcess: true },
   recovery: {
-    modules: modulesIn('packages/cluster/log/src/recovery'),
+    workspace: 'cluster/log',
+    folders: ['recovery'],
     tests: [
-      'packages/cluster/log/src/{recovery,retention}/*.test.ts',
-      'packages/cluster/log/src/{storage,manager/move-markers,segment/empty-segment,segment/message-set}.test.ts',
+      '{recovery,retention}/*.test.ts',
+      '{storage,manager/move-markers,segment/empty-segment,segment/message-set}.test.ts',
     ],
-    minScore: 75,
+    minScores: { total: 75 },
     reusesProcess: true,
   },
   producers: {
-    modules: ['packages/cluster/log/src/producer/producer-state.ts'],
-    tests: ['packages/cluster/log/src/append/append.test.ts', 'packages/cluster/log/src/producer/*.test.ts'],
-    minScore: 93,
+    workspace: 'cluster/log',
+    folders: ['producer'],
+    tests: ['append/append.test.ts', 'producer/*.test.ts'],
+    minScores: { 'producer/producer-state.ts': 93 },
   },
   retention: {
-    modules: ['packages/cluster/log/src/retention/retention.ts'],
-    tests: ['packages/cluster/log/src/storage.test.ts', 'packages/cluster/log/src/retention/retention.test.ts'],
-    minScore: 92,
+    workspace: 'cluster/log',
+    folders: ['retention'],
+    tests: ['storage.test.ts', 'retention/*.test.ts'],
+    minScores: { 'retention/retention.ts': 92 },
+    reusesProcess: true,
   },
-  tokens: {
-    modules: ['packages/services/gateway/src/tokens.ts'],
-    tests: ['packages/services/gateway/src/tokens.test.ts'],
-    minScore: 94,
+  tiering: {
+    workspace: 'cluster/tiering',
+    minScores: {
+      '{write/{deleted-topics,deletions,retention,uploads},metadata/lineage,read/remote-replica-log}.ts': 75,
+    },
   },
-  'command-log': {
-    modules: ['packages/services/sql-server/src/statements/command-log.ts'],
-    tests: ['packages/services/sql-server/src/statements/command-log.test.ts'],
-    minScore: 52,
+  mirror: {
+    workspace: 'cluster/mirror',
+    minScores: { '{copy/{mirrored-partition,partition-copy},sync/{acls,promotion,switchover}}.ts': 91 },
   },
-  masking: {
-    modules: ['packages/clients/schema/src/masking/{mask,masks}.ts'],
-    tests: ['packages/clients/schema/src/masking/{mask,masks}.test.ts'],
-    minScore: 75,
+  backup: {
+    workspace: 'services/backup',
+    minScores: { '{create/{partition-backup,records},restore/{partition-restore,target},archive,transactions}.ts': 85 },
   },
+  sasl: {
+    workspace: 'cluster/dispatch',
+    folders: ['sasl'],
+    minScores: { 'sasl/{oauthbearer,plain,scram,session}.ts': 83 },
+    reusesProcess: true,
+  },
+  'broker-security': { workspace: 'cluster/server', folders: ['security'] },
+  http: {
+    workspace: 'core/http',
+    tests: [...ALL_TESTS, '../../../clients/service-kit/src/peer-authenticator.test.ts'],
+    minScores: {
+      '{auth/{authenticator,credentials,sender,session-store},quota,../../../clients/service-kit/src/peer-authenticator}.ts': 77,
+    },
+  },
+  'http-client': { workspace: 'core/http-client' },
+  'single-sign-on': {
+    workspace: 'app/host',
+    folders: ['login/oidc', 'console'],
+    reusesProcess: true,
+  },
+  watermarks: { workspace: 'clients/streams', folders: ['watermarks'] },
+  // The gateway's other tests start a broker, which is too slow for each mutant of the whole package.
+  tokens: { workspace: 'services/gateway', folders: [], tests: ['tokens.test.ts'], minScores: { 'tokens.ts': 94 } },
+  'sql-statements': {
+    workspace: 'services/sql-server',
+    folders: ['statements'],
+    minScores: { 'statements/command-log.ts': 52 },
+  },
+  masking: { workspace: 'clients/schema', folders: ['masking'], minScores: { 'masking/{mask,masks}.ts': 75 } },
 }

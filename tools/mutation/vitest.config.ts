@@ -1,6 +1,6 @@
 import { defineConfig, type ViteUserConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { AREAS } from './areas.ts'
+import type { Run } from './selection.ts'
 import { warmPool } from './warm-pool.ts'
 
 /** A run ends at its first failure, so favor fast files and those that killed a recent mutant. */
@@ -14,7 +14,7 @@ class FailFastSequencer extends BaseSequencer {
   }
 }
 
-const area = AREAS[process.env['OTTLA_MUTATION_AREA'] ?? '']
+const run = JSON.parse(process.env['OTTLA_MUTATION_RUN'] ?? '{}') as Partial<Run>
 
 const config: ViteUserConfig = defineConfig({
   plugins: [
@@ -22,15 +22,13 @@ const config: ViteUserConfig = defineConfig({
       // Stryker overrides the `pool` option, and accepts only the built-in pools.
       name: 'warm-pool',
       configureVitest({ project }) {
-        if (area?.reusesProcess === true) Object.assign(project.config, { pool: warmPool.name, poolRunner: warmPool })
+        if (run.reusesProcess === true) Object.assign(project.config, { pool: warmPool.name, poolRunner: warmPool })
       },
     },
   ],
   test: {
     root: process.cwd(),
-    include: [...(area?.tests ?? [])],
-    // Every surviving mutant would rerun these cluster tests, which takes about a minute.
-    exclude: ['**/*.long.test.ts', '**/integration/**'],
+    include: [...(run.tests ?? [])],
     setupFiles: ['tools/test-logs.ts'],
     tags: [{ name: 'long', skip: true }],
     testTimeout: 180_000,
