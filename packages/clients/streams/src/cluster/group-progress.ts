@@ -1,52 +1,21 @@
 import { sleep } from '@ottla/base'
-import { type Kafka, KafkaError, type PartitionOffset, type TopicPartition } from '@ottla/client'
-import { combineWatermarks, type Lineage } from '../watermarks/lineage.ts'
+import { type Kafka, KafkaError, type PartitionOffset } from '@ottla/client'
+import type { Lineage } from '../watermarks/lineage.ts'
+import {
+  type Commits,
+  type Progress,
+  partitionKey,
+  type SourceWriters,
+  upstreamWatermark,
+} from '../watermarks/progress.ts'
 import { committedPartitionTime, watermarkKey } from '../watermarks/task-watermarks.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 
 const MIN_POLL_MS = 20
 const MAX_POLL_MS = 500
 
-export const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}/${partition}`
-
-/** The last commit of each partition. One without a commit has the offset 0 and the times -1. */
-export type Commits = (partition: TopicPartition) => {
-  readonly offset: number
-  readonly watermark: number
-  /** What the watermark would be without a ceiling. */
-  readonly time: number
-}
-
-/** The other applications that write source topics. See `Upstream`. */
-export interface SourceWriters {
-  has(topic: string): boolean
-  /** Changes whenever a writer is added or removed. Empty if there is none. */
-  idsOf(topic: string): string
-  isInterleaved(topic: string): Promise<boolean>
-  /** The event time by which they can hold back the records of a topic. */
-  delayMs(topic: string): number
-  /** Resolves when they have committed the results of all their existing input. Rejects on abort. */
-  untilWritten(topic: string, signal: AbortSignal): Promise<void>
-}
-
-/** The watermark of a repartition topic, once everything that was written before `commits` has been read from it. */
-export function upstreamWatermark(
-  lineage: Lineage,
-  topic: string,
-  partitions: readonly TopicPartition[],
-  commits: Commits,
-): number {
-  return combineWatermarks(lineage.ofTopic(topic), (upstream) =>
-    Math.min(
-      ...partitions
-        .filter((partition) => partition.topic === upstream)
-        .map((partition) => commits(partition).watermark),
-    ),
-  )
-}
-
 /** Follows the progress of all members of an application through their committed offsets. */
-export class GroupProgress {
+export class GroupProgress implements Progress {
   readonly lineage: Lineage
   readonly writers: SourceWriters
   readonly #kafka: Kafka
@@ -57,6 +26,10 @@ export class GroupProgress {
     this.#kafka = kafka
     this.#applicationId = applicationId
     this.lineage = lineage
+  }
+
+  endOffsets(topics: readonly string[], signal: AbortSignal): Promise<PartitionOffset[]> {
+    return this.#kafka.admin().offsets.list(topics, 'end', { isolation: 'uncommitted', signal })
   }
 
   async commits(signal: AbortSignal): Promise<Commits> {

@@ -8,6 +8,7 @@ import { sourceTopics, topicName } from '../runtime/topic-names.ts'
 import type { CacheBudget } from '../state/record-cache.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
+import { WatermarkTracker } from '../watermarks/watermark-tracker.ts'
 import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
@@ -29,7 +30,6 @@ import { endpointOf, subtopologiesOf } from './streams-group.ts'
 import { TableBarrier } from './table-barrier.ts'
 import type { SubTopologyTasks } from './task-assignor.ts'
 import { progressOf } from './upstream-progress.ts'
-import { WatermarkTracker } from './watermark-tracker.ts'
 
 export interface ThreadOptions {
   readonly kafka: Kafka
@@ -167,7 +167,9 @@ export class StreamThread {
     this.#reports.start()
     if (this.#progress !== undefined && !this.#options.isPaused) {
       const { kafka, watermarks: { idleTimeoutMs = DEFAULT_IDLE_TIMEOUT_MS } = {} } = this.#options
-      this.#watch(new WatermarkTracker(kafka, this.#progress, this.#inputs, idleTimeoutMs).run(this.#stopped.signal))
+      this.#watch(
+        new WatermarkTracker(kafka.engine.world, this.#progress, this.#inputs, idleTimeoutMs).run(this.#stopped.signal),
+      )
     }
     reading.catch((error: unknown) => this.#fail(error))
     try {

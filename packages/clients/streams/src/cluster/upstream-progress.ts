@@ -1,8 +1,9 @@
 import { sleep } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { Lineage } from '../watermarks/lineage.ts'
+import { type SourceWriters } from '../watermarks/progress.ts'
 import type { Upstream, UpstreamApplication } from '../watermarks/upstream.ts'
-import { GroupProgress, type SourceWriters } from './group-progress.ts'
+import { GroupProgress } from './group-progress.ts'
 
 const CHECK_INTERVAL_MS = 500
 const LONG_WAIT_MS = 15_000

@@ -10,19 +10,29 @@
  * neither the times in its output nor its own watermarks can be trusted. Its output gets a ceiling instead: the newest
  * time seen one idle timeout ago, which applies once that application's existing input has been read from the topic.
  */
-import { sleep } from '@ottla/base'
-import { type Kafka, KafkaError, type PartitionOffset } from '@ottla/client'
-import { Idleness, type PartitionActivity } from '../watermarks/idleness.ts'
-import { type Commits, type GroupProgress, partitionKey, upstreamWatermark } from './group-progress.ts'
-import type { RecordQueue } from './record-queue.ts'
+import { type Clock, type Logger, sleep } from '@ottla/base'
+import { KafkaError, type PartitionOffset } from '@ottla/client'
+import { Idleness, type PartitionActivity } from './idleness.ts'
+import { type Commits, type Progress, partitionKey, upstreamWatermark } from './progress.ts'
 
 const POLL_INTERVAL_MS = 250
 
+interface Environment {
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** The part of a `RecordQueue` that the tracker sets. */
+interface TrackedInput extends Record<'watermarks' | 'ceilings', { add(offset: number, time: number): void }> {
+  readonly topic: string
+  idlePeriod: number | null
+}
+
 export class WatermarkTracker {
-  readonly #kafka: Kafka
+  readonly #world: Environment
   readonly #idleTimeoutMs: number
-  readonly #progress: GroupProgress
-  readonly #inputs: ReadonlyMap<string, RecordQueue>
+  readonly #progress: Progress
+  readonly #inputs: ReadonlyMap<string, TrackedInput>
   readonly #sources: readonly { readonly topic: string; readonly peers: string[]; readonly idleness: Idleness }[]
   /** For each fully processed partition, its end offset and when that was first seen. */
   readonly #quiet = new Map<string, { readonly offset: number; readonly sinceMs: number }>()
@@ -30,9 +40,14 @@ export class WatermarkTracker {
   readonly #writtenUpToMs = new Map<string, number>()
 
   /** `inputs` is a live view of the thread's partitions. */
-  constructor(kafka: Kafka, progress: GroupProgress, inputs: ReadonlyMap<string, RecordQueue>, idleTimeoutMs: number) {
+  constructor(
+    world: Environment,
+    progress: Progress,
+    inputs: ReadonlyMap<string, TrackedInput>,
+    idleTimeoutMs: number,
+  ) {
     const { lineage } = progress
-    this.#kafka = kafka
+    this.#world = world
     this.#idleTimeoutMs = idleTimeoutMs
     this.#progress = progress
     this.#inputs = inputs
@@ -50,7 +65,7 @@ export class WatermarkTracker {
   }
 
   async #repeat(poll: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.#kafka.engine.world
+    const { clock, logger } = this.#world
     while (!signal.aborted) {
       try {
         if (this.#inputs.size > 0) await poll()
@@ -66,11 +81,11 @@ export class WatermarkTracker {
 
   async #poll(signal: AbortSignal): Promise<void> {
     const { lineage } = this.#progress
-    const nowMs = this.#kafka.engine.world.clock.monotonic()
+    const nowMs = this.#world.clock.monotonic()
     // A partition is not quiet while its writers have a backlog. Like the clock, this must be read before the ends.
     const writtenUpToMs = new Map(this.#writtenUpToMs)
     const commits = await this.#progress.commits(signal)
-    const ends = await this.#kafka.admin().offsets.list(lineage.topics, 'end', { isolation: 'uncommitted', signal })
+    const ends = await this.#progress.endOffsets(lineage.topics, signal)
     const partitions = ends.map((end) => ({
       ...end,
       ...this.#activityOf(end, commits, writtenUpToMs.get(end.topic) ?? nowMs),
@@ -102,7 +117,7 @@ export class WatermarkTracker {
     signal: AbortSignal,
   ): Promise<void> {
     const { writers } = this.#progress
-    const startMs = this.#kafka.engine.world.clock.monotonic()
+    const startMs = this.#world.clock.monotonic()
     const writerIds = writers.idsOf(topic)
     const isInterleaved = await writers.isInterleaved(topic)
     if (!this.#writtenUpToMs.has(topic)) {
@@ -117,7 +132,7 @@ export class WatermarkTracker {
     }
     const commits = await this.#progress.commits(signal)
     await writers.untilWritten(topic, signal)
-    const ends = await this.#kafka.admin().offsets.list(peers, 'end', { isolation: 'uncommitted', signal })
+    const ends = await this.#progress.endOffsets(peers, signal)
     // These ends may include a part of a new writer's backlog.
     if (writers.idsOf(topic) !== writerIds) return
     const settledTime = idleness.settle(Math.max(...ends.map((end) => commits(end).time)), startMs)
@@ -134,7 +149,7 @@ export class WatermarkTracker {
     if (offset < end.offset) {
       this.#quiet.delete(key)
     } else if (this.#quiet.get(key)?.offset !== end.offset) {
-      this.#quiet.set(key, { offset: end.offset, sinceMs: this.#kafka.engine.world.clock.monotonic() })
+      this.#quiet.set(key, { offset: end.offset, sinceMs: this.#world.clock.monotonic() })
     }
     return { time, quietMs: untilMs - (this.#quiet.get(key)?.sinceMs ?? untilMs) }
   }
