@@ -1,0 +1,87 @@
+import { MetricRegistry, silentLogger } from '@ottla/base'
+import type { Console } from '@ottla/console'
+import { NodeClock } from '@ottla/server'
+import { expect, it, onTestFinished } from 'vitest'
+import { startHttp } from '../http/server.ts'
+import { startBroker } from '../integration/users.test-support.ts'
+import { startProvider } from '../login/oidc/provider.test-support.ts'
+import { CALLBACK_PATH, START_PATH } from '../login/oidc/single-sign-on.ts'
+import { singleSignOnConsole } from './single-sign-on-console.ts'
+
+const cookiesOf = ({ headers }: Response): string =>
+  headers
+    .getSetCookie()
+    .map((cookie) => cookie.split(';')[0])
+    .join('; ')
+const redirectQuery = ({ headers }: Response): URLSearchParams => new URL(headers.get('location')!).searchParams
+
+/** Each console responds with its own number and the rights of the caller. */
+async function setUp() {
+  const provider = await startProvider()
+  const { settings } = provider
+  const { node } = await startBroker({
+    'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+    'sasl.oauthbearer.jwks.endpoint.url': `${settings.issuer}/keys`,
+    'sasl.oauthbearer.expected.issuer': settings.issuer,
+    'sasl.oauthbearer.expected.audience': settings.clientId,
+  })
+  let consoles = 0
+  const service = singleSignOnConsole({
+    settings,
+    userClaim: 'name',
+    path: '',
+    cluster: { brokers: [`127.0.0.1:${node.addresses.get('CLIENTS')!.port}`], logger: 'error' },
+    trustedProxies: [],
+    clock: new NodeClock(),
+    logger: silentLogger,
+    createConsole() {
+      const id = ++consoles
+      const app = { fetch: (_request: Request, { rights }: { rights: object }) => Response.json({ id, ...rights }) }
+      return { app, movesEnded: async () => {}, close: async () => {} } as unknown as Console
+    },
+  })
+  const server = await startHttp({
+    host: '127.0.0.1',
+    port: 0,
+    metrics: new MetricRegistry(),
+    notReady: () => null,
+    fallback: () => service.app,
+  })
+  onTestFinished(() => service.close().then(() => server.close()))
+  const get = (path: string, cookie = '') =>
+    fetch(`http://127.0.0.1:${server.address.port}${path}`, { headers: { cookie }, redirect: 'manual' })
+  const logIn = async (otherCookie?: string): Promise<Response> => {
+    const started = await get(START_PATH)
+    const query = redirectQuery(started)
+    return await get(
+      `${CALLBACK_PATH}?code=${query.get('nonce')}&state=${query.get('state')}`,
+      otherCookie ?? cookiesOf(started),
+    )
+  }
+  return { provider, get, logIn }
+}
+
+it('shares a console between the sessions of one account, but not between accounts with the same name', async () => {
+  const { provider, get, logIn } = await setUp()
+  for (const [sub, id] of [
+    ['first', 1],
+    ['second', 2],
+    ['first', 1],
+    ['admin', 3],
+  ] as const) {
+    provider.claims = { sub, name: 'Alex' }
+    const response = await get('/api/topics', cookiesOf(await logIn()))
+    expect(await response.json()).toEqual({ id, isAdministrator: sub === 'admin', maySeeCluster: false })
+  }
+})
+
+it('opens no session for the callback of another browser, or for a token that the brokers reject', async () => {
+  const { provider, get, logIn } = await setUp()
+  const otherBrowser = cookiesOf(await get(START_PATH))
+  expect(otherBrowser).toMatch(/^__Host-/)
+  expect(redirectQuery(await logIn(otherBrowser)).get('login_error')).toBe('expired')
+  provider.response = { access_token: 'forged' }
+  const rejected = await logIn()
+  expect([redirectQuery(rejected).get('login_error'), provider.revoked]).toEqual(['token', ['refresh']])
+  expect((await get('/api/topics', cookiesOf(rejected))).status).toBe(401)
+})
