@@ -16,6 +16,11 @@ describe('a broker whose process has ended', () => {
     expect(host.shard.state.isActive(2)).toBe(false)
   })
 
+  it('does not fence its successor', async () => {
+    const host = await partitionOn([2, 1, 3])
+    expect(host.shard.fenceDeadBroker(2, epochOf(host, 2) - 1).records).toEqual([])
+  })
+
   it('causes no unclean election before its session has expired', async () => {
     const host = await partitionOn([2, 1], UNCLEAN)
     await reportIsr(host, [2])

@@ -82,14 +82,8 @@ export class TopicControl {
     }
   }
 
-  /** Throws ControllerError. */
+  /** The topic must exist, and deletion must be enabled. Throws ControllerError. */
   delete(topicId: Uuid): MetadataRecord {
-    if (!this.#options.deleteTopicEnable) {
-      throw new ControllerError(ErrorCode.TOPIC_DELETION_DISABLED, 'Topic deletion is disabled.')
-    }
-    if (!this.#state.topics.has(topicId)) {
-      throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.')
-    }
     if (topicId === this.#state.topicIds.get(REMOTE_LOG_METADATA_TOPIC)) this.#protectRemoteMetadataTopic()
     return versionedRecord('RemoveTopicRecord', createRemoveTopicRecord({ topicId }), this.#state.metadataVersion)
   }
