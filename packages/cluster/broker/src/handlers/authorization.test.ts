@@ -1,5 +1,7 @@
 /** The responses of each API to a client without any permission, and the permissions that it checks. */
+import { inspect } from 'node:util'
 import { ZERO_UUID } from '@ottla/base'
+import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { type Authorizer, commonHandlers } from '@ottla/dispatch'
 import * as protocol from '@ottla/protocol'
 import { ApiKey, ErrorCode } from '@ottla/protocol'
@@ -797,5 +799,74 @@ describe('a client with permission for some topics', () => {
       ['secret', TOPIC, -1n],
       ['orders', 0, 5n],
     ])
+  })
+})
+
+describe('a client that lacks a single permission', () => {
+  const partitions = [{ ...protocol.createTxnOffsetCommitRequestPartition(), startOffset: 0 }]
+  const topics = [
+    { ...protocol.createTxnOffsetCommitRequestTopic({ name: 'orders', partitions }), topicName: 'orders' },
+  ]
+  const produce = (name: string) => ({
+    acks: -1,
+    topicData: [
+      {
+        name,
+        partitionData: [{ index: 0, records: batch(['a']), unknownTags: null }],
+        topicId: ZERO_UUID,
+        unknownTags: null,
+      },
+    ],
+  })
+  const restore = { ...produce('orders'), unknownTags: [{ tag: protocol.RESTORE_TAG, data: Buffer.alloc(9) }] }
+  const subscription = { memberId: 'a', subscribedTopicNames: ['orders'] }
+
+  it.for<[keyof typeof ApiKey, string, number, object, number]>([
+    [
+      'AddPartitionsToTxn',
+      'WRITE TOPIC',
+      3,
+      { v3AndBelowTopics: [{ name: 'orders', partitions: [0], unknownTags: null }] },
+      TOPIC,
+    ],
+    ['AddOffsetsToTxn', 'READ GROUP', 4, {}, GROUP],
+    ['TxnOffsetCommit', 'READ GROUP', 5, { topics }, GROUP],
+    ['TxnOffsetCommit', 'READ TOPIC', 5, { topics }, TOPIC],
+    ['ConsumerGroupHeartbeat', 'DESCRIBE TOPIC', 1, subscription, TOPIC],
+    ['ShareGroupHeartbeat', 'DESCRIBE TOPIC', 1, subscription, TOPIC],
+    ['AlterShareGroupOffsets', 'READ TOPIC', 0, { topics }, TOPIC],
+    [
+      'DescribeShareGroupOffsets',
+      'DESCRIBE TOPIC',
+      1,
+      {
+        groups: [
+          {
+            groupId: 'readers',
+            unknownTags: null,
+            topics: [{ topicName: 'orders', partitions: [0], unknownTags: null }],
+          },
+        ],
+      },
+      TOPIC,
+    ],
+    ['Produce', 'CLUSTER_ACTION CLUSTER', 9, produce(MIRROR_STATUS_TOPIC), TOPIC],
+    ['Produce', 'ALTER CLUSTER', 9, restore, CLUSTER],
+    ['Produce', 'WRITE TOPIC', 9, restore, TOPIC],
+    ['Produce', 'the id of a running restore', 9, restore, ErrorCode.POLICY_VIOLATION],
+  ])('is rejected by %s without %s', async ([api, denied, version, fields, errorCode]) => {
+    node.authorizer = {
+      ...nothing,
+      authorize: (_client, operation, kind) => ({ has: () => `${operation} ${kind}` !== denied }),
+    }
+    await makeTopic(node, MIRROR_STATUS_TOPIC)
+    const handler = brokerHandlers.get(ApiKey[api])!
+    const response = await node.ask(
+      handler,
+      handler.request.create({ groupId: 'readers', ...fields } as never),
+      version,
+    )
+    const errors = inspect(response, { depth: null }).match(/(?<=errorCode: )-?[1-9]\d*/gi)
+    expect(errors).toEqual([String(errorCode)])
   })
 })

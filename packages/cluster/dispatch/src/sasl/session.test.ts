@@ -2,11 +2,11 @@ import { LoginThrottle } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import { ApiKey } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
-import { SaslError, type SaslMechanism } from './mechanism.ts'
+import { SaslError, type SaslExchange, type SaslMechanism } from './mechanism.ts'
 import { SaslSession } from './session.ts'
 
 /** Both mechanisms accept any user but `mallory`, with credentials that expire after five seconds. */
-function setUp() {
+function setUp(exchange: Partial<SaslExchange> = {}, sessionMs = 0) {
   const clock = new SimClock()
   const mechanism: SaslMechanism = () => ({
     evaluate: async (message) => {
@@ -14,13 +14,14 @@ function setUp() {
       if (String(message) === 'bug') throw new TypeError('internal details')
       return { challenge: Buffer.alloc(0), user: String(message), expiresAtMs: clock.now() + 5000 }
     },
+    ...exchange,
   })
   const throttle = new LoginThrottle(clock, 100)
   const mechanisms = new Map([
     ['A', mechanism],
     ['B', mechanism],
   ])
-  const session = new SaslSession({ mechanisms, sessionMs: () => 0, throttle, clock }, '10.0.0.1')
+  const session = new SaslSession({ mechanisms, sessionMs: () => sessionMs, throttle, clock }, '10.0.0.1')
   const logIn = (user: string, name = 'A') => {
     session.begin(name)
     return clock.drive(session.evaluate(Buffer.from(user)))
@@ -64,4 +65,35 @@ it.each([
 
 it('does not send unexpected errors to the client', async () => {
   await expect(setUp().logIn('bug')).rejects.toThrow(TypeError)
+})
+
+it('ends a session at connections.max.reauth.ms, until the same user re-authenticates', async () => {
+  const { clock, session, logIn } = setUp({}, 2000)
+  await logIn('alice')
+  await clock.runFor(2001)
+  expect(session.admits(ApiKey.Produce)).toBe(false)
+  await logIn('alice')
+  expect(session.admits(ApiKey.Produce)).toBe(true)
+})
+
+it('admits only the next step of an unfinished login', async () => {
+  const { session, logIn } = setUp({ evaluate: async () => ({ challenge: Buffer.alloc(0), user: null }) })
+  expect(session.acceptsHandshake).toBe(true)
+  await logIn('alice')
+  expect([ApiKey.SaslAuthenticate, ApiKey.SaslHandshake, ApiKey.Produce].filter((key) => session.admits(key))).toEqual([
+    ApiKey.SaslAuthenticate,
+  ])
+})
+
+it.each([true, false])('reports whether its user was deleted: %s', async (isDeleted) => {
+  const response = { challenge: Buffer.alloc(0), user: 'alice', isDeleted: () => isDeleted }
+  const { session, logIn } = setUp({ evaluate: async () => response })
+  expect([await logIn('alice'), session.isDeleted]).toMatchObject([{ sessionMs: 0 }, isDeleted])
+})
+
+it('throttles password guesses by the claimed user', async () => {
+  const { throttle, logIn } = setUp({ claimedUser: String })
+  const attempt = vi.spyOn(throttle, 'attempt')
+  await logIn('mallory')
+  expect(attempt.mock.calls[0]?.slice(0, 2)).toEqual(['mallory', '10.0.0.1'])
 })
