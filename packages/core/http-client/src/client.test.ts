@@ -84,3 +84,67 @@ it('returns a bulk body as it is stored', async () => {
   const client = new HttpClient({ timeoutMs: null, bulk: { maxConnections: 1, idleTimeoutMs: 60_000 } })
   expect((await client.send({ url })).body).toEqual(stored)
 })
+
+it.for<[string, { redirect?: 'error'; method?: string; status?: number; target?: (own: string) => string }]>([
+  ['unless it is enabled', { redirect: 'error' }],
+  ['that would turn a write into a read', { method: 'POST', status: 302 }],
+  ['of a write to another origin', { method: 'POST', target: () => 'http://127.0.0.1:1' }],
+  ['to another protocol', { target: (own) => own.replace('http', 'ftp') }],
+  ['with a username', { target: (own) => own.replace('//', '//alice@') }],
+  ['with a password', { target: (own) => own.replace('//', '//:secret@') }],
+  ['to an invalid URL', { target: () => 'http://' }],
+])('follows no redirect %s', async ([, { redirect, method = 'GET', status = 307, target = String }]) => {
+  const { url, requests } = await serve(({ headers }, response) =>
+    response.writeHead(status, { location: target(`http://${headers.host}`) }).end(),
+  )
+  const sent = new HttpClient({ timeoutMs: null, redirect: redirect ?? 'follow' }).send({ url, method })
+  await expect(sent).rejects.toMatchObject({ code: 'REDIRECTED' })
+  expect(requests).toHaveLength(1)
+})
+
+it('sends credentials only to the origin that they are meant for', async () => {
+  const echo = await serve(({ headers }, response) =>
+    response.end(`${headers.authorization} ${String(headers['key'])}`),
+  )
+  const redirecting = await serve((_, response) => response.writeHead(302, { location: echo.url }).end())
+  const client = new HttpClient({ timeoutMs: null, redirect: 'follow' })
+  const send = async (url: string) =>
+    (await client.send({ url: url.replace('//', '//a:b@'), headers: { key: 'secret' } })).text
+  expect([await send(echo.url), await send(redirecting.url)]).toEqual([
+    `Basic ${btoa('a:b')} secret`,
+    'undefined undefined',
+  ])
+  await expect(client.send({ url: echo.url, path: '@other.invalid' })).rejects.toThrow('could change the host')
+})
+
+it('bounds the size and the duration of a response', async () => {
+  const [healthy, silent] = [await serve(), await serve(() => {})]
+  await expect(new HttpClient({ timeoutMs: null }).send({ url: healthy.url, maxBytes: 1 })).rejects.toMatchObject({
+    code: 'RESPONSE_TOO_LARGE',
+  })
+  await expect(new HttpClient({ timeoutMs: 1 }).send({ url: silent.url })).rejects.toMatchObject({ code: 'TIMED_OUT' })
+})
+
+it.each([
+  [408, true],
+  [429, true],
+  [500, true],
+  [404, false],
+])('fails over after status %i: %s', async (status, ok) => {
+  const url = [(await serve((_, response) => response.writeHead(status).end())).url, (await serve()).url]
+  expect((await new HttpClient({ timeoutMs: null }).send({ url })).ok).toBe(ok)
+})
+
+it('accepts only JSON that matches the schema', async () => {
+  const schema = { '~standard': { validate: (value: unknown) => ({ value, issues: value === 1 ? undefined : [] }) } }
+  const { url } = await serve((request, response) => response.end(request.url!.slice(1)))
+  const read = async (path: string) => (await new HttpClient({ timeoutMs: null }).send({ url, path })).tryJson(schema)
+  expect([await read('/1'), await read('/2'), await read('/login')]).toEqual([1, undefined, undefined])
+})
+
+it('does not stream the body of an error response', async () => {
+  const { url } = await serve((_, response) => response.writeHead(403).end('denied'))
+  await expect(
+    new HttpClient({ timeoutMs: null }).stream({ url }, ({ text }) => new Error(text)).next(),
+  ).rejects.toThrow('denied')
+})
