@@ -1,18 +1,12 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { configDefaults, defineConfig } from 'vitest/config'
+import { TEST_FILES } from './tools/test-files.ts'
 
-const ALL = [
-  'packages/*/*/{src,app}/**/*.test.ts',
-  'tools/**/*.test.ts',
-  'examples/*/*.test.ts',
-  'bench/*.test.ts',
-  '.ci/*.test.ts',
-]
 /** Multi-process scenarios, simulations and fuzz campaigns. `npm run test:long` runs each in its own process. */
-const LONG = ALL.map((pattern) => pattern.replace('.test.ts', '.long.test.ts'))
+const LONG = TEST_FILES.map((pattern) => pattern.replace('.test.ts', '.long.test.ts'))
 /** Files with a few tests tagged `long`. `npm test` skips those tests, and the long suite runs the whole file. */
-const PARTLY_LONG = globSync(ALL, { cwd: import.meta.dirname })
+const PARTLY_LONG = globSync(TEST_FILES, { cwd: import.meta.dirname })
   .filter((file) => /tags: .*'long'|@module-tag long/.test(readFileSync(join(import.meta.dirname, file), 'utf8')))
   .map((file) => file.replaceAll(sep, '/'))
 
@@ -40,7 +34,7 @@ export default defineConfig({
       // each global change.
       {
         extends: true,
-        test: { name: 'quick', include: ALL, exclude: [...configDefaults.exclude, ...LONG], isolate: false },
+        test: { name: 'quick', include: TEST_FILES, exclude: [...configDefaults.exclude, ...LONG], isolate: false },
       },
       { extends: true, test: { name: 'long', include: [...LONG, ...PARTLY_LONG] } },
     ],

@@ -4,14 +4,23 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { NEEDS, testFiles } from '../interop/harness/needs.ts'
 import { OutsideProgramError } from '../interop/harness/process.ts'
+import { documentationTests, readsMarkdown } from '../tools/test-files.ts'
 import { changedPaths, git } from './changes.ts'
-import { costOf, select } from './select.ts'
+import { costOf, isProse, select, selectShard } from './select.ts'
 import { BUDGET, type Stage, stages } from './stages.ts'
 import { failIfSkipped, lineOf, type Report, reportIn, verdictOf } from './verdict.ts'
 
 const names = (list: readonly Stage[]): string[] => list.map(({ name }) => name).sort()
 const selectedFor = (paths: string[] | null, budget = BUDGET): string[] => names(select(stages, paths, budget).selected)
-const exists = (path: string): boolean => existsSync(join(import.meta.dirname, '..', path))
+const ROOT = join(import.meta.dirname, '..')
+const exists = (path: string): boolean => existsSync(join(ROOT, path))
+const NO_BUDGET = { covering: 0, total: 0 }
+
+/** The paths of code that a stage lists, without its own test and that test's optional folder. */
+function testedPaths({ name, requiredBy = [], covers = [] }: Stage): string[] {
+  const ownTest = [`interop/${name}.test.ts`, `interop/${name}/`]
+  return [...(typeof requiredBy === 'string' ? [] : requiredBy), ...covers].filter((path) => !ownTest.includes(path))
+}
 
 describe('the stages', () => {
   test('each test file in interop has a stage and a list of needs', () => {
@@ -19,11 +28,30 @@ describe('the stages', () => {
     expect(Object.keys(NEEDS).sort()).toEqual(testFiles())
   })
 
-  test('every trigger names a path that exists', () => {
-    const triggers = stages.flatMap(({ requiredBy = [], relatedTo = [], covers = [] }) =>
-      [requiredBy, relatedTo, covers].flat(),
-    )
-    expect(triggers.filter((path) => !/^(always|\*|interop)/.test(path) && !exists(path))).toEqual([])
+  test('every trigger names a path that exists and can match', () => {
+    const code = stages.flatMap((stage) => [...testedPaths(stage), ...(stage.relatedTo ?? [])])
+    expect(code.filter((path) => !exists(path) || isProse(path))).toEqual([])
+    const prose = stages.flatMap(({ reads = [] }) => reads).filter((path) => path !== '*.md')
+    expect(prose.filter((path) => !exists(path) || !isProse(path))).toEqual([])
+  })
+
+  test('every stage lists the code that it tests', () => {
+    const conditional = stages.filter(({ requiredBy }) => typeof requiredBy !== 'string')
+    expect(names(conditional.filter((stage) => testedPaths(stage).length === 0))).toEqual([])
+  })
+
+  test('every stage whose test names a document lists what it reads', () => {
+    const readers = stages.filter(({ name }) => readsMarkdown(join(ROOT, 'interop', `${name}.test.ts`)))
+    expect(names(readers)).toContain('project/disaster-drill')
+    expect(names(readers.filter(({ reads }) => reads === undefined))).toEqual([])
+  })
+
+  test('the documentation checks include quick, long and indirect readers of Markdown', () => {
+    const tests = documentationTests(ROOT)
+    expect(tests).toContain('packages/app/ottla/src/readme.test.ts')
+    expect(tests).toContain('packages/app/cli/src/runbook.long.test.ts')
+    expect(tests).toContain('tools/tutorial/steps.test.ts')
+    expect(tests).not.toContain('packages/cluster/log/src/recovery/damage.long.test.ts')
   })
 })
 
@@ -57,24 +85,56 @@ describe('the selection', () => {
     ['packages/services/sql-server/src/', SQL],
     ['packages/clients/streams/src/', ['streams/dsl', ...SQL]],
     ['packages/services/backup/src/', ['cluster/backup']],
-    ['CHANGELOG.md', ['docs/site']],
     ['packages/app/cli/src/node/', DURABILITY],
     ['tools/bootstrap.mjs', ['npm-start', 'packages']],
     ['package-lock.json', [...DURABILITY, ...SECURITY, ...SCHEMAS, ...CONNECT, ...SQL]],
   ])('%s runs its required stages, even without any budget', (path, required) => {
     expect(exists(path)).toBe(true)
-    expect(selectedFor([path], 0)).toEqual(expect.arrayContaining(required))
-    expect(selectedFor(null, 0)).toEqual(expect.arrayContaining(required))
+    expect(selectedFor([path], NO_BUDGET)).toEqual(expect.arrayContaining(required))
+    expect(selectedFor(null, NO_BUDGET)).toEqual(expect.arrayContaining(required))
   })
 
-  test('a change to the docs runs only the core and the site', () => {
-    expect(selectedFor(['docs/design/README.md'])).toEqual([
-      'docs/site',
-      'long-tests',
-      'protocol/differential',
-      'simulation',
-      'test',
-    ])
+  test.each([
+    ['README.md', []],
+    ['packages/cluster/log/FORMAT.md', []],
+    ['docs/performance.svg', []],
+    ['docs/runbook.md', ['project/disaster-drill']],
+    ['docs/getting-started.md', ['packages']],
+  ])('%s runs only the documentation checks and the stages that read it', (path, readers) => {
+    expect(selectedFor([path])).toEqual(['docs/checks', 'docs/site', ...readers])
+  })
+
+  test.each([[null], [['README.md', 'tsconfig.json']]])('the change %j runs both test suites in full', (paths) => {
+    expect(selectedFor(paths)).toEqual(expect.arrayContaining(['test', 'long-tests', 'simulation', 'docs/site']))
+    expect(selectedFor(paths)).not.toContain('docs/checks')
+  })
+
+  test('a change to one component runs every stage that covers it, except nightly ones', () => {
+    for (const path of new Set(stages.flatMap(testedPaths))) {
+      const { selected, skippedCovering } = select(stages, [path, 'CHANGELOG.md'], BUDGET)
+      expect(names(skippedCovering.filter(({ isNightly }) => isNightly !== true)), path).toEqual([])
+      expect(names(selected.filter(({ isNightly }) => isNightly === true)), path).toEqual([])
+    }
+  })
+
+  test('a repository-wide change is bounded, prefers the most changed code, and lists the rest', () => {
+    const segmentFiles = Array.from({ length: 100 }, (_, index) => `packages/cluster/log/src/segment/${index}.ts`)
+    const { selected, skippedCovering } = select(
+      stages,
+      [...new Set(stages.flatMap(testedPaths)), ...segmentFiles],
+      BUDGET,
+    )
+    const required = select(stages, null, NO_BUDGET).selected
+    expect(names(selected)).toEqual(expect.arrayContaining([...names(required), 'storage/directories']))
+    expect(costOf(selected)).toBeLessThanOrEqual(costOf(required) + BUDGET.covering)
+    expect(names([...selected, ...skippedCovering])).toEqual(names(stages).filter((name) => name !== 'docs/checks'))
+  })
+
+  test('shards have similar costs, and run each stage once', () => {
+    const shards = ['1/3', '2/3', '3/3'].map((shard) => selectShard(stages, shard))
+    expect(names(shards.flat())).toEqual(names(stages))
+    expect(Math.max(...shards.map(costOf))).toBeLessThan(0.35 * costOf(stages))
+    for (const shard of ['0/3', '4/3', '3']) expect(() => selectShard(stages, shard)).toThrow('invalid shard')
   })
 
   test('a narrow change runs its related stages and no others', () => {
@@ -85,10 +145,10 @@ describe('the selection', () => {
 
   test('related stages beyond the budget are listed', () => {
     const paths = ['packages/cluster/log/src/append/log-writer.ts']
-    const { selected, overBudget } = select(stages, paths, BUDGET)
-    expect(costOf(selected)).toBeLessThanOrEqual(BUDGET)
-    expect(names([...selected, ...overBudget])).toEqual(selectedFor(paths, Infinity))
-    expect(names(overBudget)).toContain('protocol/scenarios')
+    const { selected, skippedRelated } = select(stages, paths, BUDGET)
+    expect(costOf(selected)).toBeLessThanOrEqual(BUDGET.total)
+    expect(names([...selected, ...skippedRelated])).toEqual(selectedFor(paths, { ...BUDGET, total: Infinity }))
+    expect(names(skippedRelated)).toContain('protocol/scenarios')
   })
 
   test.each([
@@ -97,8 +157,13 @@ describe('the selection', () => {
     ['packages/services/console/', 'console/console'],
     ['packages/clients/streams/', 'streams/kills'],
     ['packages/cluster/log/src/segment/format.ts', 'storage/directories'],
+    ['packages/clients/platform/src/mirrors/reverse.ts', 'cluster/mirror'],
+    ['packages/core/http-client/src/', 'connect/opensearch'],
+    ['CHANGELOG.md', 'docs/site'],
   ])('a wide change that includes %s still runs %s', (path, stage) => {
-    expect(selectedFor(['package-lock.json', path], 0)).toContain(stage)
+    expect(exists(path)).toBe(true)
+    expect(selectedFor([path])).toContain(stage)
+    expect(selectedFor(['package-lock.json', path])).toContain(stage)
   })
 })
 

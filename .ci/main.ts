@@ -7,26 +7,27 @@ import { install } from '../interop/harness/install.ts'
 import { NEEDS } from '../interop/harness/needs.ts'
 import { changedPaths, git } from './changes.ts'
 import { execute, killStages, type Outcome } from './execute.ts'
-import { costOf, type Selection, select } from './select.ts'
+import { costOf, type Selection, select, selectShard } from './select.ts'
 import { BUDGET, type Stage, stages } from './stages.ts'
 import { failIfSkipped, lineOf, skippedVerdict } from './verdict.ts'
 
-const USAGE = `.ci/run             the stages that the change requires, and related ones as far as the budget allows
+const USAGE = `.ci/run             the stages that the change requires, then those that cover it or are related, within a budget
 .ci/run --all       every stage
 .ci/run STAGE...    these stages; a folder of interop/ stands for all its files
 
 --list                   prints the selected stages, and runs nothing
+--shard INDEX/COUNT      runs one part of the selected stages, such as 2/4
 --no-skips               fails a stage that skips all of its tests, for example because a checkout is missing
 
 CI_BASE                  the commit or branch to compare with (default: origin/main)
 SIMULATION_SEEDS         the range for the stage new-seeds (default: 20 seeds from the hash of the commit)
 CI_STAGE_LIMIT_SECONDS   replaces the hang guard of each stage`
 
-const OVER_BUDGET = 'not required by this change, and over the budget'
+const LEFT_TO_NIGHTLY = 'left to the nightly run'
 
 const flag = { type: 'boolean', default: false } as const
 const { values: options, positionals } = parseArgs({
-  options: { all: flag, list: flag, 'no-skips': flag, help: flag },
+  options: { all: flag, list: flag, 'no-skips': flag, shard: { type: 'string' }, help: flag },
   allowPositionals: true,
 })
 
@@ -42,14 +43,14 @@ function selectForChange(): Selection {
 }
 
 function selectStages(): Selection {
-  if (options.all) return { selected: stages, overBudget: [] }
+  if (options.all) return { selected: stages, skippedCovering: [], skippedRelated: [] }
   if (positionals.length === 0) return selectForChange()
   const named = positionals.flatMap((wanted) => {
     const found = stages.filter(({ name }) => name === wanted || name.startsWith(`${wanted}/`))
     if (found.length === 0) throw new Error(`there is no stage ${wanted}: see \`.ci/run --all --list\``)
     return found
   })
-  return { selected: [...new Set(named)], overBudget: [] }
+  return { selected: [...new Set(named)], skippedCovering: [], skippedRelated: [] }
 }
 
 /** Installs before the lanes begin, because two stages must not install the same program at the same time. */
@@ -97,11 +98,17 @@ async function runAll(selected: readonly Stage[], logs: string): Promise<Map<str
   return outcomes
 }
 
+function printSkipped(kind: string, skipped: readonly Stage[]): void {
+  if (skipped.length > 0) console.log(`${kind} stages ${LEFT_TO_NIGHTLY}: ${skipped.map(({ name }) => name).join(' ')}`)
+}
+
 async function main(): Promise<void> {
-  const { selected, overBudget } = selectStages()
+  const { selected: allShards, skippedCovering, skippedRelated } = selectStages()
+  const selected = options.shard === undefined ? allShards : selectShard(allShards, options.shard)
   for (const { name, cost } of selected) console.log(`${name.padEnd(30)} about ${cost} s`)
   console.log(`${selected.length} of ${stages.length} stages, about ${Math.ceil(costOf(selected) / 2 / 60)} min`)
-  if (overBudget.length > 0) console.log(`skipped (${OVER_BUDGET}): ${overBudget.map(({ name }) => name).join(' ')}`)
+  printSkipped('Covering', skippedCovering)
+  printSkipped('Related', skippedRelated)
   if (options.list) return
   const seed = 1_000_000 + Number.parseInt(git('.', 'rev-parse', 'HEAD')?.slice(0, 7) ?? '0', 16)
   process.env['SIMULATION_SEEDS'] ??= `${seed}..${seed + 19}`
@@ -111,8 +118,11 @@ async function main(): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1))
   const logs = mkdtempSync(join(tmpdir(), 'ottla-ci-'))
   console.log(`The output of each stage is in ${logs}.`)
-  const skipped: Outcome = { ...skippedVerdict([OVER_BUDGET]), seconds: 0, output: '' }
-  const outcomes = [...overBudget.map(({ name }) => [name, skipped] as const), ...(await runAll(selected, logs))]
+  const skipped: Outcome = { ...skippedVerdict([LEFT_TO_NIGHTLY]), seconds: 0, output: '' }
+  const outcomes = [
+    ...[...skippedCovering, ...skippedRelated].map(({ name }) => [name, skipped] as const),
+    ...(await runAll(selected, logs)),
+  ]
   const failed = outcomes.filter(([, { state }]) => state === 'failed')
   // The end of a long output is easy to find, so the failures come last.
   const rows = [...outcomes.filter((one) => !failed.includes(one)), ...failed].map(([name, outcome]) =>

@@ -1,13 +1,17 @@
 // All stages of CI. The costs are rough and static, so that the selection never depends on a clock.
 
-/** The lists hold path prefixes, or suffixes such as `*.md`. A stage without triggers runs only with `--all`. */
+/** The lists hold path prefixes, or suffixes such as `*.md`. Prose matches only `reads`, and code only the others. */
 interface Triggers {
-  /** A change to one of these paths always runs the stage. */
-  readonly requiredBy?: 'always' | readonly string[]
-  /** The code that the stage exists to test. Like `requiredBy`, but subject to the budget if the change is unknown. */
+  /** A change to these paths runs the stage, whatever it costs. So does an unknown change. */
+  readonly requiredBy?: 'any code' | 'prose only' | readonly string[]
+  /** The code that the stage exists to test, unless `requiredBy` already lists it. */
   readonly covers?: readonly string[]
-  /** A change to one of these paths runs the stage if the budget allows. */
+  /** Code that the stage also exercises. */
   readonly relatedTo?: readonly string[]
+  /** The documents that the stage checks, or whose examples it runs. They count as covered. */
+  readonly reads?: readonly string[]
+  /** The stage runs only by name or with `--all`, for example because it needs containers or a checkout. */
+  readonly isNightly?: true
 }
 
 export interface Stage extends Triggers {
@@ -20,8 +24,17 @@ export interface Stage extends Triggers {
   readonly command?: string
 }
 
-/** Related stages are added until a run costs this many seconds, summed over both lanes. Required stages ignore it. */
-export const BUDGET = 4200
+/** In seconds, summed over both lanes. Required stages ignore both limits. */
+export interface Budget {
+  /** What the covering stages may add to the required ones. Only a change to many components exceeds it. */
+  readonly covering: number
+  /** Related stages are added until the whole run costs this much. */
+  readonly total: number
+}
+
+export const BUDGET: Budget = { covering: 1800, total: 4200 }
+
+const under = (folder: string, ...paths: string[]): string[] => paths.map((path) => `packages/${folder}/${path}`)
 
 // Each area includes the code that it is built on.
 const CORE = ['packages/core/', 'package-lock.json']
@@ -38,8 +51,8 @@ const BROKER = [
   'packages/app/cli/src/commands/storage-repair.ts',
 ]
 /** The code that writes the files which Apache Kafka must be able to read, or to ignore. */
-const FILE_FORMATS = [
-  'log/FORMAT.md',
+const FILE_FORMATS = under(
+  'cluster',
   'log/src/directory/',
   'log/src/producer/producer-snapshot.ts',
   'log/src/segment/',
@@ -49,7 +62,7 @@ const FILE_FORMATS = [
   'raft/src/control-batches.ts',
   'raft/src/quorum-state.ts',
   'raft/src/snapshot-file.ts',
-].map((path) => `packages/cluster/${path}`)
+)
 const CLIENT = [...CORE, 'packages/clients/client/', 'packages/clients/platform/']
 const CLUSTER = [...BROKER, ...CLIENT]
 const SECURITY = [...CLUSTER, ...APP]
@@ -67,12 +80,23 @@ const SQL = [...STREAMS, ...SCHEMAS, 'packages/clients/sql/', 'packages/services
 const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json', '.gitattributes', '.npmrc']
 const BUNDLING = ['tools/build', 'packages/app/kafkajs/', 'packages/core/io-node/src/optional-package.ts']
 const KAFKAJS = ['packages/app/kafkajs/', 'packages/clients/client/src/kafkajs']
+const HTTP_CLIENT = 'packages/core/http-client/'
+const REPLICATION = 'packages/cluster/broker/src/replication/'
+const TRANSACTIONS = under('cluster', 'broker/src/transactions/', 'coordinator/src/transaction/')
+const SHARE_GROUPS = under(
+  'cluster',
+  'broker/src/share/',
+  'coordinator/src/group/share/',
+  'coordinator/src/share-state/',
+)
+const METRICS = ['packages/cluster/server/src/observability/', 'deploy/grafana/', 'deploy/prometheus/']
+const IMAGE = ['deploy/image/', 'packages/app/cli/src/container/']
 
 const SIMULATE = 'node packages/app/simulator/src/main.ts --jobs 2 --seeds'
 
-function interop(name: string, cost: number, triggers?: Triggers): Stage {
-  const covers = [`interop/${name}.test.ts`, `interop/${name}/`, ...(triggers?.covers ?? [])]
-  if (triggers === undefined) return { name, cost, covers }
+function interop(name: string, cost: number, triggers: Triggers): Stage {
+  const covers = [`interop/${name}.test.ts`, `interop/${name}/`, ...(triggers.covers ?? [])]
+  if (triggers.requiredBy === undefined && triggers.relatedTo === undefined) return { name, cost, ...triggers, covers }
   const testCode = [
     `interop/${name.split('/')[0]!}/`,
     'interop/harness/',
@@ -83,9 +107,11 @@ function interop(name: string, cost: number, triggers?: Triggers): Stage {
 }
 
 export const stages: readonly Stage[] = [
-  { name: 'test', cost: 250, requiredBy: 'always', isAlone: true, command: 'npm test' },
-  { name: 'long-tests', cost: 350, requiredBy: 'always', isAlone: true, command: 'npm run test:long' },
-  { name: 'simulation', cost: 250, requiredBy: 'always', command: `${SIMULATE} 1..40` },
+  { name: 'test', cost: 250, requiredBy: 'any code', isAlone: true, command: 'npm test' },
+  { name: 'long-tests', cost: 350, requiredBy: 'any code', isAlone: true, command: 'npm run test:long' },
+  // A subset of the two stages above.
+  { name: 'docs/checks', cost: 60, requiredBy: 'prose only', isAlone: true, command: 'npm test -- --docs' },
+  { name: 'simulation', cost: 250, requiredBy: 'any code', command: `${SIMULATE} 1..40` },
   {
     name: 'tiered-simulation',
     cost: 60,
@@ -93,10 +119,17 @@ export const stages: readonly Stage[] = [
     command: `${SIMULATE} 1..10 --tiered --ops 400`,
   },
   // A new seed may find an old bug, which is no reason to reject an unrelated commit.
-  { name: 'new-seeds', cost: 130, command: `${SIMULATE} "$SIMULATION_SEEDS"` },
+  {
+    name: 'new-seeds',
+    cost: 130,
+    covers: ['packages/app/simulator/'],
+    isNightly: true,
+    command: `${SIMULATE} "$SIMULATION_SEEDS"`,
+  },
   { name: 'workflows', cost: 10, requiredBy: ['.github/', '.ci/'], command: 'node .ci/lint-workflows.ts' },
   interop('docs/site', 150, {
-    requiredBy: ['docs/', '*.md', 'tools/site/', 'packages/app/ottla/', 'packages/app/playground/'],
+    reads: ['docs/', '*.md'],
+    requiredBy: ['tools/site/', 'packages/app/ottla/', 'packages/app/playground/'],
   }),
   { name: 'npm-start', cost: 110, requiredBy: PACKAGING, command: 'node tools/start-try.mjs' },
   // It runs alone, because it replaces `dist/`.
@@ -104,27 +137,39 @@ export const stages: readonly Stage[] = [
     name: 'packages',
     cost: 90,
     requiredBy: [...PACKAGING, 'packages/'],
+    reads: ['docs/getting-started.md'],
     isAlone: true,
     command: 'npm run build && node tools/pack-try.mjs',
   },
-  interop('clients/admin', 230),
+  interop('clients/admin', 230, { covers: ['packages/clients/client/src/admin/'] }),
   interop('clients/apm', 40, { covers: [...BUNDLING, ...KAFKAJS] }),
   interop('clients/basics', 110, { requiredBy: CLIENT, relatedTo: BROKER }),
-  interop('clients/broker-faults', 170),
+  interop('clients/broker-faults', 170, {
+    covers: ['packages/clients/client/src/engine/', 'packages/clients/client/src/producer/'],
+  }),
   interop('clients/bundlers', 70, { covers: BUNDLING, relatedTo: CLIENT }),
   interop('clients/consumer-groups', 120, { requiredBy: [...CLIENT, 'packages/cluster/coordinator/'] }),
-  interop('clients/flink-spark', 150),
+  interop('clients/flink-spark', 150, { covers: TRANSACTIONS }),
   interop('clients/frameworks', 90, {
-    covers: ['docs/frameworks/'],
+    covers: KAFKAJS,
+    reads: ['docs/frameworks/'],
     relatedTo: [...STREAMS, ...PACKAGING, 'packages/clients/schema/', 'packages/app/'],
   }),
-  interop('clients/franz-go', 210),
+  interop('clients/franz-go', 210, {
+    covers: [...TRANSACTIONS, ...SHARE_GROUPS, 'packages/cluster/coordinator/src/group/consumer/'],
+  }),
   interop('clients/kafkajs-behavior', 20, { covers: KAFKAJS, relatedTo: CLIENT }),
-  interop('clients/kafkajs-suite', 200),
+  interop('clients/kafkajs-suite', 200, { covers: KAFKAJS, isNightly: true }),
   interop('clients/kafkajs-types', 10, { requiredBy: [...CLIENT, 'packages/app/kafkajs/'] }),
-  interop('clients/nextjs', 120, { covers: ['docs/frameworks/nextjs.md'] }),
-  interop('clients/production', 70, { relatedTo: CLIENT }),
-  interop('clients/share-groups', 50, { relatedTo: BROKER }),
+  interop('clients/nextjs', 120, { covers: BUNDLING, reads: ['docs/frameworks/nextjs.md'] }),
+  interop('clients/production', 70, {
+    covers: ['packages/clients/client/src/health.ts', 'packages/clients/client/src/consumer/'],
+    relatedTo: CLIENT,
+  }),
+  interop('clients/share-groups', 50, {
+    covers: [...SHARE_GROUPS, 'packages/clients/client/src/share/'],
+    relatedTo: BROKER,
+  }),
   interop('cluster/backup', 60, {
     requiredBy: ['packages/services/backup/', 'packages/core/object-store/'],
     relatedTo: CLUSTER,
@@ -132,22 +177,48 @@ export const stages: readonly Stage[] = [
   interop('cluster/controller-failover', 80, { requiredBy: BROKER }),
   interop('cluster/dead-broker', 70, { requiredBy: BROKER }),
   interop('cluster/failover', 80, { requiredBy: CLUSTER }),
-  interop('cluster/mirror', 150, { requiredBy: ['packages/cluster/mirror/'], relatedTo: CLUSTER }),
-  interop('cluster/mixed-quorum', 70, { relatedTo: BROKER }),
-  interop('cluster/network-faults', 70, { relatedTo: CLUSTER }),
-  interop('cluster/placement', 100, { relatedTo: BROKER }),
-  interop('cluster/racks', 40, { relatedTo: BROKER }),
-  interop('cluster/reassignment', 40, { relatedTo: BROKER }),
-  interop('cluster/rebalance', 80, { relatedTo: [...CLIENT, ...APP] }),
-  interop('cluster/rolling-migration', 130, { relatedTo: BROKER }),
+  interop('cluster/mirror', 150, {
+    covers: [
+      'packages/clients/platform/src/mirrors/',
+      'packages/app/cli/src/mirror/',
+      'packages/app/cli/src/commands/mirror.ts',
+    ],
+    requiredBy: ['packages/cluster/mirror/'],
+    relatedTo: CLUSTER,
+  }),
+  interop('cluster/mixed-quorum', 70, {
+    covers: ['packages/cluster/raft/', 'packages/cluster/metadata/'],
+    relatedTo: BROKER,
+  }),
+  interop('cluster/network-faults', 70, {
+    covers: [REPLICATION, 'packages/cluster/raft/', 'packages/core/net/'],
+    relatedTo: CLUSTER,
+  }),
+  interop('cluster/placement', 100, {
+    covers: ['packages/cluster/controller/src/placement.ts', 'packages/cluster/log/src/manager/'],
+    relatedTo: BROKER,
+  }),
+  interop('cluster/racks', 40, { covers: ['packages/cluster/controller/src/placement.ts'], relatedTo: BROKER }),
+  interop('cluster/reassignment', 40, {
+    covers: [REPLICATION, 'packages/cluster/controller/src/reassignments.ts'],
+    relatedTo: BROKER,
+  }),
+  interop('cluster/rebalance', 80, { covers: ['packages/clients/client/src/moves/'], relatedTo: [...CLIENT, ...APP] }),
+  interop('cluster/rolling-migration', 130, {
+    covers: [...FILE_FORMATS, REPLICATION, 'packages/cluster/metadata/'],
+    relatedTo: BROKER,
+  }),
   interop('connect/databases', 70, { requiredBy: CONNECT }),
   interop('connect/debezium', 270, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
-  interop('connect/functions', 25, { covers: ['packages/services/connect/src/connectors/http/'], relatedTo: CONNECT }),
-  interop('connect/iceberg', 130, {
-    covers: ['packages/services/connect/src/connectors/iceberg/'],
+  interop('connect/functions', 25, {
+    covers: ['packages/services/connect/src/connectors/http/', HTTP_CLIENT],
     relatedTo: CONNECT,
   }),
-  interop('connect/iceberg-spark', 70),
+  interop('connect/iceberg', 130, {
+    covers: ['packages/services/connect/src/connectors/iceberg/', HTTP_CLIENT],
+    relatedTo: CONNECT,
+  }),
+  interop('connect/iceberg-spark', 70, { covers: ['packages/services/connect/src/connectors/iceberg/'] }),
   interop('connect/mirror-maker', 100, {
     covers: ['packages/services/connect/src/mirror-maker/', 'packages/services/connect/src/connectors/mirror/'],
     relatedTo: CONNECT,
@@ -160,11 +231,14 @@ export const stages: readonly Stage[] = [
     relatedTo: CONNECT,
   }),
   interop('connect/mysql-values', 50, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
-  interop('connect/opensearch', 50, { covers: ['packages/services/connect/src/connectors/elasticsearch/'] }),
+  interop('connect/opensearch', 50, {
+    covers: ['packages/services/connect/src/connectors/elasticsearch/', HTTP_CLIENT],
+  }),
   interop('connect/postgres', 90, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
   interop('connect/runtime', 80, { requiredBy: CONNECT }),
   interop('connect/sink-conformance', 190, {
-    covers: [
+    covers: under(
+      'services/connect/src',
       'worker/sink-task.ts',
       'worker/sink-positions.ts',
       'fingerprint.ts',
@@ -173,7 +247,7 @@ export const stages: readonly Stage[] = [
       'connectors/jdbc/offset-keys.ts',
       'connectors/mongodb/collection-writer.ts',
       'connectors/s3/upload.ts',
-    ].map((path) => `packages/services/connect/src/${path}`),
+    ),
     relatedTo: ['packages/services/connect/'],
   }),
   interop('connect/sinks', 50, { requiredBy: CONNECT }),
@@ -187,38 +261,52 @@ export const stages: readonly Stage[] = [
       'packages/app/host/src/login/',
       'packages/app/host/src/console/',
       'packages/core/http/src/auth/',
-      'interop/console/single-sign-on/',
+      HTTP_CLIENT,
     ],
     relatedTo: [...APP, 'packages/services/console/'],
   }),
-  interop('console/charts', 60, { covers: ['packages/services/console/'], relatedTo: SQL }),
+  interop('console/charts', 60, {
+    reads: ['docs/loading-files.md'],
+    covers: ['packages/services/console/'],
+    relatedTo: SQL,
+  }),
   interop('console/editor', 30, { covers: ['packages/services/console/'], relatedTo: SQL }),
   interop('console/sql', 40, { requiredBy: [...SQL, 'packages/services/console/'] }),
   interop('gateway/brokers', 40, { requiredBy: GATEWAY }),
   interop('gateway/browser', 30, { requiredBy: [...GATEWAY, 'packages/clients/web/', 'examples/live-page/'] }),
-  interop('gateway/karapace-rest', 300),
+  interop('gateway/karapace-rest', 300, { covers: ['packages/services/gateway/src/rest/'], isNightly: true }),
   interop('gateway/mcp', 15, { requiredBy: [...APP, 'packages/services/mcp/', 'packages/services/console/'] }),
   interop('gateway/mqtt', 20, { requiredBy: GATEWAY }),
   interop('gateway/playground', 70, {
     covers: ['packages/app/playground/'],
     relatedTo: [...CLUSTER, 'packages/app/playground/', 'tools/site/'],
   }),
-  interop('operations/admin-tools', 50, { relatedTo: BROKER }),
+  interop('operations/admin-tools', 50, { covers: ['packages/cluster/controller/'], relatedTo: BROKER }),
   interop('operations/chart', 10, { requiredBy: ['deploy/'] }),
-  { name: 'operations/containers', cost: 300 },
-  { name: 'operations/image', cost: 100 },
-  interop('operations/kafka-tools', 30, { relatedTo: [...CLIENT, ...APP] }),
-  { name: 'operations/kubernetes', cost: 600 },
-  { name: 'operations/kubernetes-services', cost: 300 },
-  { name: 'operations/publishing', cost: 200 },
-  { name: 'operations/compose-services', cost: 200 },
-  interop('operations/metrics', 40, { relatedTo: [...BROKER, ...APP, 'deploy/'] }),
-  interop('operations/cluster-metrics', 60, { relatedTo: [...BROKER, ...APP, 'deploy/'] }),
-  interop('operations/otlp', 10, { relatedTo: [...BROKER, ...APP] }),
-  interop('operations/share-tools', 30, { relatedTo: BROKER }),
+  interop('operations/containers', 300, {
+    covers: [...IMAGE, 'deploy/compose/'],
+    reads: ['docs/deployment.md'],
+    isNightly: true,
+  }),
+  interop('operations/image', 100, { covers: IMAGE, isNightly: true }),
+  interop('operations/kafka-tools', 30, {
+    covers: ['packages/app/cli/src/kafka-tools/'],
+    relatedTo: [...CLIENT, ...APP],
+  }),
+  interop('operations/kubernetes', 600, { covers: ['deploy/helm/', 'deploy/kubernetes/'], isNightly: true }),
+  interop('operations/kubernetes-services', 300, { covers: ['deploy/helm/'], isNightly: true }),
+  interop('operations/publishing', 200, { covers: ['tools/release/'], isNightly: true }),
+  interop('operations/compose-services', 200, { covers: ['deploy/compose/'], isNightly: true }),
+  interop('operations/metrics', 40, { covers: METRICS, relatedTo: [...BROKER, ...APP, 'deploy/'] }),
+  interop('operations/cluster-metrics', 60, { covers: METRICS, relatedTo: [...BROKER, ...APP, 'deploy/'] }),
+  interop('operations/otlp', 10, {
+    covers: ['packages/app/host/src/otlp/', 'packages/cluster/broker/src/telemetry/'],
+    relatedTo: [...BROKER, ...APP],
+  }),
+  interop('operations/share-tools', 30, { covers: SHARE_GROUPS, relatedTo: BROKER }),
   interop('project/disaster-drill', 180, {
+    reads: ['docs/runbook.md'],
     covers: [
-      'docs/runbook.md',
       'interop/project/drill-shop.mjs',
       'packages/app/cli/src/mirror/',
       'packages/clients/platform/src/mirrors/',
@@ -226,33 +314,33 @@ export const stages: readonly Stage[] = [
     relatedTo: [...STREAMS, ...SCHEMAS, 'packages/cluster/mirror/', 'packages/services/backup/', 'examples/orders/'],
   }),
   interop('project/shop', 210, {
-    covers: ['examples/orders/', 'docs/tutorial.md'],
-    relatedTo: [
-      ...STREAMS,
-      ...CONNECT,
-      ...SCHEMAS,
-      'packages/app/',
-      'examples/orders/',
-      'docs/tutorial.md',
-      'tools/tutorial/',
-    ],
+    covers: ['examples/orders/', 'tools/tutorial/'],
+    reads: ['docs/tutorial.md'],
+    relatedTo: [...STREAMS, ...CONNECT, ...SCHEMAS, 'packages/app/'],
   }),
-  interop('protocol/differential', 270, { requiredBy: 'always' }),
-  interop('protocol/scenarios', 720, { relatedTo: CLUSTER }),
-  interop('registry/apicurio', 20),
-  interop('registry/asyncapi', 15, { relatedTo: SCHEMAS }),
+  interop('protocol/differential', 270, { requiredBy: 'any code' }),
+  interop('protocol/scenarios', 720, {
+    covers: ['packages/cluster/broker/src/handlers/', 'packages/core/protocol/tables/apis/'],
+    relatedTo: CLUSTER,
+  }),
+  interop('registry/apicurio', 20, {
+    covers: ['packages/services/registry/src/http/', 'packages/clients/schema/src/serde/'],
+  }),
+  interop('registry/asyncapi', 15, {
+    covers: ['packages/app/cli/src/asyncapi/', 'packages/app/cli/src/commands/asyncapi.ts'],
+    relatedTo: SCHEMAS,
+  }),
   interop('registry/confluent-node', 20, { requiredBy: SCHEMAS }),
   interop('registry/confluent-python', 50, { requiredBy: SCHEMAS }),
   interop('registry/contracts', 40, { requiredBy: SCHEMAS }),
   interop('registry/json-schema-suite', 5, { requiredBy: SCHEMAS }),
-  interop('registry/karapace', 300),
+  interop('registry/karapace', 300, { covers: ['packages/services/registry/'], isNightly: true }),
   interop('security/acls', 40, { requiredBy: SECURITY }),
   interop('security/authentication', 70, { requiredBy: SECURITY }),
-  interop('security/documented-settings', 50, { requiredBy: [...SECURITY, 'docs/security.md'] }),
+  interop('security/documented-settings', 50, { requiredBy: SECURITY, reads: ['docs/security.md'] }),
   interop('security/managed-kafka', 180, {
+    reads: ['docs/managed-kafka.md', 'docs/managed/'],
     requiredBy: [
-      'docs/managed-kafka.md',
-      'docs/managed/',
       'interop/security/managed/',
       'packages/clients/client/src/client-properties.ts',
       'packages/clients/client/src/credentials/',
@@ -261,22 +349,37 @@ export const stages: readonly Stage[] = [
     relatedTo: CONNECT,
   }),
   interop('security/ottla-client', 80, { requiredBy: SECURITY }),
-  interop('security/quotas', 20, { relatedTo: BROKER }),
+  interop('security/quotas', 20, {
+    covers: ['packages/cluster/broker/src/quotas/', 'packages/cluster/broker/src/telemetry/'],
+    relatedTo: BROKER,
+  }),
   interop('security/tokens', 30, { requiredBy: SECURITY }),
   interop('sql/clients', 25, { requiredBy: SQL }),
   interop('sql/kills', 90, { requiredBy: SQL }),
-  interop('sql/recovery', 120),
-  interop('sql/datasets', 40),
-  interop('sql/query-validation', 240),
-  interop('sql/tutorials', 120),
-  interop('cluster/rolling-upgrade', 120),
+  interop('sql/recovery', 120, { covers: ['packages/services/sql-server/src/queries/'] }),
+  interop('sql/datasets', 40, {
+    covers: [
+      'packages/clients/sql/src/run/',
+      'packages/clients/streams/src/watermarks/',
+      'packages/app/cli/src/input/',
+    ],
+  }),
+  interop('sql/query-validation', 240, { covers: ['packages/clients/sql/'], isNightly: true }),
+  interop('sql/tutorials', 120, { covers: ['packages/clients/sql/'], isNightly: true }),
+  interop('cluster/rolling-upgrade', 120, {
+    isNightly: true,
+    covers: ['packages/cluster/server/src/storage/', 'packages/cluster/controller/src/features.ts'],
+  }),
   interop('storage/campaign', 100, { requiredBy: BROKER }),
   interop('storage/directories', 490, { covers: FILE_FORMATS, relatedTo: BROKER }),
   interop('storage/disk-faults', 200, { requiredBy: BROKER }),
-  interop('storage/file-descriptors', 20, { relatedTo: BROKER }),
+  interop('storage/file-descriptors', 20, {
+    covers: ['packages/cluster/server/src/storage/open-files.ts', 'packages/core/io-node/src/disk/'],
+    relatedTo: BROKER,
+  }),
   interop('storage/kill', 140, { requiredBy: BROKER }),
   interop('storage/object-store', 20, {
-    covers: ['packages/core/object-store/', 'packages/core/http-client/'],
+    covers: ['packages/core/object-store/', HTTP_CLIENT],
     relatedTo: CORE,
   }),
   interop('storage/tiered', 120, {
@@ -284,12 +387,20 @@ export const stages: readonly Stage[] = [
     relatedTo: BROKER,
   }),
   interop('streams/dsl', 20, { requiredBy: STREAMS }),
-  interop('streams/examples', 10, { relatedTo: [...STREAMS, 'examples/'] }),
-  interop('streams/java-exactly-once', 180, { relatedTo: BROKER }),
-  interop('streams/java-handover', 90),
+  interop('streams/examples', 10, {
+    covers: ['examples/fraud/', 'examples/recommendations/', 'examples/sales/', 'examples/sensors/'],
+    relatedTo: [...STREAMS, 'examples/'],
+  }),
+  interop('streams/java-exactly-once', 180, {
+    covers: [...TRANSACTIONS, 'packages/cluster/coordinator/src/group/streams/'],
+    relatedTo: BROKER,
+  }),
+  interop('streams/java-handover', 90, {
+    covers: ['packages/clients/streams/src/cluster/', 'packages/clients/streams/src/state/'],
+  }),
   interop('streams/kills', 110, {
     covers: ['packages/clients/streams/', 'packages/clients/streams-state/'],
     relatedTo: STREAMS,
   }),
-  interop('streams/tools', 40, { relatedTo: BROKER }),
+  interop('streams/tools', 40, { covers: ['packages/cluster/coordinator/src/group/streams/'], relatedTo: BROKER }),
 ]

@@ -2,7 +2,8 @@
  * The program behind `npm test`: the static checks, and the quick tests beside them. Every step runs even if another
  * fails, and only failing steps print their output. The last line counts checks and tests together.
  *
- * With `--long`, only the long tests run. Other arguments are passed to Vitest.
+ * With `--long`, only the long tests run. With `--docs`, only the checks and tests that read Markdown run. Other
+ * arguments are passed to Vitest.
  */
 import { spawn } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
@@ -10,6 +11,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { type Counts, lineOf } from '../.ci/verdict.ts'
 import { packageScript } from './npm.mjs'
+import { documentationTests } from './test-files.ts'
 
 interface Step {
   readonly name: string
@@ -19,8 +21,12 @@ interface Step {
 
 const root = join(import.meta.dirname, '..')
 const reportFile = join(tmpdir(), `ottla-tests-${process.pid}.json`)
-const isLong = process.argv[2] === '--long'
 const tsc = packageScript(root, 'typescript', 'tsc')
+
+const DOCUMENTATION_CHECKS: readonly Step[] = [
+  { name: 'tidy', args: ['tools/tidy/main.ts'] },
+  { name: 'public API', args: ['tools/api/main.ts', '--check'] },
+]
 
 const CHECKS: readonly Step[] = [
   { name: 'types', args: [tsc, '-p', '.', '--singleThreaded'] },
@@ -29,19 +35,26 @@ const CHECKS: readonly Step[] = [
   { name: 'format', args: [packageScript(root, '@biomejs/biome', 'biome'), 'check', '.'] },
   { name: 'lint', args: [packageScript(root, 'oxlint'), '--type-aware', '--quiet'] },
   { name: 'unused code', args: [packageScript(root, 'knip'), '--no-config-hints'] },
-  { name: 'tidy', args: ['tools/tidy/main.ts'] },
-  { name: 'public API', args: ['tools/api/main.ts', '--check'] },
+  ...DOCUMENTATION_CHECKS,
 ]
+
+function selectSuite(args: readonly string[]): { checks: readonly Step[]; vitestArgs: string[] } {
+  const [first, ...rest] = args
+  if (first === '--long') return { checks: [], vitestArgs: ['--project=long', ...rest] }
+  if (first === '--docs') return { checks: DOCUMENTATION_CHECKS, vitestArgs: [...documentationTests(root), ...rest] }
+  return { checks: CHECKS, vitestArgs: ['--project=quick', '--tagsFilter=!long', ...args] }
+}
+
+const { checks, vitestArgs } = selectSuite(process.argv.slice(2))
 
 const TESTS: Step = {
   name: 'tests',
   args: [
     packageScript(root, 'vitest'),
     'run',
-    ...(isLong ? ['--project=long'] : ['--project=quick', '--tagsFilter=!long']),
     '--reporter=./tools/test-progress.ts',
     '--reporter=./.ci/reporter.ts',
-    ...process.argv.slice(isLong ? 3 : 2),
+    ...vitestArgs,
   ],
 }
 
@@ -85,7 +98,6 @@ process.env['GOMAXPROCS'] ??= '1'
 process.env['CI_REPORT'] = reportFile
 
 const testing = run(TESTS)
-const checks = isLong ? [] : CHECKS
 const failures: string[] = []
 for (const check of checks) {
   const failure = await run(check)
@@ -97,6 +109,6 @@ if (testFailure !== null) failures.push(testFailure)
 
 const testCounts = readTestCounts()
 for (const failure of failures) console.log(failure)
-if (!isLong) console.log('Slow tests are skipped here. `npm run test:long` runs them.')
+if (checks === CHECKS) console.log('Slow tests are skipped here. `npm run test:long` runs them.')
 console.log(lineOf([checkCounts, testCounts]))
 process.exitCode = failures.length === 0 && testCounts.passed > 0 ? 0 : 1

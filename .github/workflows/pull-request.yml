@@ -10,6 +10,10 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -17,7 +21,7 @@ jobs:
         with:
           fetch-depth: 0
       - uses: ./.github/actions/set-up
-      - run: sudo -E env "PATH=$PATH" bash .ci/run
+      - run: sudo -E env "PATH=$PATH" bash .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
         env:
           CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
   # The two commands of the README, without root and in a path with a space. Git on Windows defaults to CRLF.

@@ -28,7 +28,7 @@ function target(path: string): string {
 }
 
 function copyPages(): void {
-  const all = readFiles(root).filter(({ path }) => path.endsWith('.md') && !path.includes('/testdata/'))
+  const all = readFiles(root).filter(({ path }) => path.endsWith('.md') && !/^\.github\/|\/testdata\//.test(path))
   const paths = new Set(all.map(({ path }) => path))
   for (const file of all) {
     const { path, text, images } = sitePage(file, paths)

@@ -19,7 +19,7 @@ runs:
     - uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
       with:
         path: ${{ runner.temp }}/ottla-interop
-        key: interop-${{ github.workflow }}-${{ hashFiles('interop/harness/pinned/**', 'interop/harness/install.ts') }}
+        key: interop-${{ github.workflow }}-${{ strategy.job-index }}-${{ hashFiles('interop/harness/pinned/**', 'interop/harness/install.ts') }}
     # Debian's packages, network namespaces and small file systems need root.
     - shell: bash
       run: |
