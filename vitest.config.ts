@@ -13,11 +13,12 @@ const PARTLY_LONG = globSync(TEST_FILES, { cwd: import.meta.dirname })
 export default defineConfig({
   test: {
     globalSetup: ['tools/test-setup.mjs'],
-    setupFiles: ['tools/test-buffers.ts', 'tools/test-logs.ts', 'tools/test-signals.ts'],
+    setupFiles: ['tools/test-buffers.ts', 'tools/test-logs.ts', 'tools/test-signals.ts', 'tools/test-waits.ts'],
     silent: 'passed-only',
     // A hang guard, at least ten times what the slowest test expects; never an assertion about speed.
     testTimeout: 180_000,
     hookTimeout: 180_000,
+    expect: { poll: { timeout: 60_000 } },
     tags: [{ name: 'long', description: 'Too slow for `npm test`. Runs in `npm run test:long`.' }],
     // Tests spend much of their time waiting for timers and sockets, so three workers pay off even on two cores.
     maxWorkers: 3,

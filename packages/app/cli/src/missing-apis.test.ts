@@ -92,7 +92,5 @@ it('backs up and mirrors a service that has only the basic APIs', async () => {
   await using mirror = await startKafka()
   const target = ['-b', mirror.bootstrapServers]
   await output('mirror', 'create', 'dr', '--from', source.bootstrapServers, '--topics', 'orders', ...target)
-  await expect
-    .poll(() => output('mirror', 'status', 'dr', ...target), { timeout: 10_000 })
-    .toMatch(/mirroring +1 +1 +0/)
+  await expect.poll(() => output('mirror', 'status', 'dr', ...target)).toMatch(/mirroring +1 +1 +0/)
 })

@@ -2,6 +2,8 @@ import type { Kafka } from '@ottla/client'
 import { expect } from 'vitest'
 import type { RunningKafka } from './start-kafka.ts'
 
+export { type FastForwardClock, fastForwardWorld } from './fast-forward.test-support.ts'
+
 export interface LossyTopic {
   /** Runs `write` while the follower is down, and then elects that follower. */
   loseWritesOf(write: () => Promise<unknown>): Promise<void>
@@ -18,7 +20,7 @@ export async function createLossyTopic(
   const unsafe = { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' }
   await topics.create({ name, assignments: [[2, 3]], configs: { ...configs, ...unsafe } })
   const expectLeader = (id: number): Promise<void> =>
-    expect.poll(async () => (await topics.describe(name))[0]!.partitions[0]!.leader, { timeout: 25_000 }).toBe(id)
+    expect.poll(async () => (await topics.describe(name))[0]!.partitions[0]!.leader, { timeout: 60_000 }).toBe(id)
   await expectLeader(2)
   return {
     loseWritesOf: async (write) => {

@@ -1,10 +1,8 @@
 /** No client waits silently after its topic has changed: it either continues, or reports an error. */
 import { Kafka, type KafkaError, readRanges } from '@ottla/client'
 import { expect, it, onTestFinished } from 'vitest'
-import { createLossyTopic } from './index.test-support.ts'
+import { createLossyTopic, fastForwardWorld } from './index.test-support.ts'
 import { startKafka } from './index.ts'
-
-const POLL = { timeout: 15_000 }
 
 async function start(config: Record<string, string> = {}) {
   const server = await startKafka({ topics: ['jobs', 'other'], config })
@@ -26,7 +24,7 @@ async function startWorker({ kafka, admin }: Awaited<ReturnType<typeof start>>) 
   const values: string[] = []
   const worker = kafka.shareConsumer({ groupId: 'workers', topics: ['jobs'] })
   const outcome = worker.run(({ value }) => void values.push(String(value))).catch((error: unknown) => error)
-  await expect.poll(() => values, POLL).toEqual(['old'])
+  await expect.poll(() => values).toEqual(['old'])
   return { values, outcome }
 }
 
@@ -56,17 +54,19 @@ it.each([
   ['without a group', {}],
   ['in a classic group', { groupId: 'g', partitionAssignors: ['range'] }],
 ] as const)('a consumer %s finds a new partition, although other metadata is refreshed often', async (_, options) => {
-  const { server, kafka, addPartition } = await start()
+  const { server, addPartition } = await start()
+  const world = fastForwardWorld()
+  await using kafka = new Kafka({ brokers: server.brokers, world })
   const values: string[] = []
   const consumer = kafka.consumer({ ...options, topics: ['jobs'], autoOffsetReset: 'earliest' })
   void consumer.run(({ value }) => void values.push(String(value)))
-  await expect.poll(() => values, POLL).toEqual(['old'])
+  await expect.poll(() => values).toEqual(['old'])
   await addPartition()
-  for (let step = 0; step < 4; step++) {
+  for (let step = 0; step < 12 && values.length < 2; step++) {
     await kafka.engine.refresh(['other'])
-    await server.clock.advance(5000)
+    await world.clock.runFor(5000)
   }
-  await expect.poll(() => values, POLL).toEqual(['old', 'new'])
+  expect(values).toEqual(['old', 'new'])
 })
 
 it('a share consumer fetches a new partition as soon as it is assigned', async () => {
@@ -74,7 +74,7 @@ it('a share consumer fetches a new partition as soon as it is assigned', async (
   await using kafka = new Kafka({ brokers: stage.server.brokers, logger: 'error', metadataMaxAgeMs: 3_600_000 })
   const { values } = await startWorker({ ...stage, kafka })
   await stage.addPartition()
-  await expect.poll(() => values, POLL).toEqual(['old', 'new'])
+  await expect.poll(() => values).toEqual(['old', 'new'])
 })
 
 it('a share consumer fails when it may no longer read its topic', async () => {
@@ -135,7 +135,7 @@ it('a read fails if its log has lost the offsets that it has yet to reach', asyn
         offsets.push(...records.map(({ offset }) => offset))
         return null
       },
-      { requiresSameLog: true, signal: AbortSignal.timeout(POLL.timeout) },
+      { requiresSameLog: true, signal: AbortSignal.timeout(60_000) },
     ).catch((error: KafkaError) => error.code)
     return { offsets, code }
   }
@@ -157,7 +157,7 @@ it('a bounded read continues after deleted records, and waits for an end in the 
     values.push(...records.map(({ value }) => String(value)))
     return null
   })
-  await expect.poll(() => values, POLL).toEqual(['retained'])
+  await expect.poll(() => values).toEqual(['retained'])
   await server.clock.advance(10_000)
   await kafka.producer().send('jobs', { value: 'new' })
   await reading

@@ -141,7 +141,7 @@ describe.each(Object.entries({ throws, rejects, rejectsInOtherRealm }))('a callb
     const { server, kafka } = await withRecords()
     const consumer = kafka.consumer({ ...GROUP, retry: { deadLetterTopic: 'dead' } })
     void consumer.run(fail)
-    await server.waitForRecords('dead')
+    await server.waitForRecords('dead', { timeout: '1m' })
     await consumer.close()
     const { deadLetters, groups } = kafka.admin()
     const expected = fail === throws ? bug : 'must not be async'

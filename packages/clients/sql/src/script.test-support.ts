@@ -1,6 +1,7 @@
 import { type ConsumerRecord, Kafka, readRanges } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
+import { type FastForwardClock, fastForwardWorld } from '@ottla/testing/test-support'
 import { onTestFinished } from 'vitest'
 import { rowsOf } from './catalog/inspect.ts'
 import { parseScript } from './language/statements.ts'
@@ -37,17 +38,18 @@ export class Script extends Session {
 /** Starts a cluster and a script that end with the test. Retention is off, because tests use old timestamps. */
 export async function startScript(
   partitionsByTopic: Record<string, number>,
-): Promise<{ brokers: readonly string[]; kafka: Kafka; script: Script }> {
+): Promise<{ brokers: readonly string[]; kafka: Kafka; script: Script; clock: FastForwardClock }> {
   const topics = Object.entries(partitionsByTopic).map(([name, partitions]) => ({ name, partitions }))
   const server = await startKafka({ topics, config: { 'log.retention.ms': '-1' } })
-  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const world = fastForwardWorld()
+  const kafka = new Kafka({ brokers: server.brokers, world })
   const script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })
   onTestFinished(async () => {
     await script.close()
     await kafka.close()
     await server.stop()
   })
-  return { brokers: server.brokers, kafka, script }
+  return { brokers: server.brokers, kafka, script, clock: world.clock }
 }
 
 export async function recordsOf(kafka: Kafka, topic: string): Promise<ConsumerRecord[]> {

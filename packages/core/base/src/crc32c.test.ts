@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { crc32, crc32c, crc32cByTable, hasNativeCrc32c } from './crc32c.ts'
 
 /** The definition of a CRC, computed bit by bit. */
@@ -19,7 +19,7 @@ const ISO = 0xedb88320
 describe('crc32c', () => {
   beforeAll(async () => {
     // The native module loads in the background. It is ready a few turns of the event loop after the first import.
-    for (let i = 0; i < 100 && !hasNativeCrc32c(); i++) await new Promise((done) => setTimeout(done, 10))
+    await vi.waitUntil(hasNativeCrc32c)
   })
 
   it.each([

@@ -75,7 +75,10 @@ export async function listen(url: string, headers: Record<string, string> = {}):
     while (blocks.length === 0) {
       const { done, value } = await reader.read()
       if (done) return null
-      blocks = (rest + value).split('\n\n')
+      rest += value
+      // Splitting after every chunk of a large event would take quadratic time.
+      if (!value.includes('\n')) continue
+      blocks = rest.split('\n\n')
       rest = blocks.pop()!
     }
     const lines = blocks.shift()!.split(/\r|\n/)

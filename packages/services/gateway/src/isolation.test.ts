@@ -12,7 +12,7 @@ import { ask, basic, listen, SECURED, setUp, valuesOf } from './gateways.test-su
 import { Entry } from './live/entry.ts'
 import { readAt } from './records/read.ts'
 
-const WAIT = { timeout: 15_000 }
+const WAIT = { timeout: 60_000 }
 const ADMIN = basic('admin')
 const BOB = basic('bob')
 

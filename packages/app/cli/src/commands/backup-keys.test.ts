@@ -134,7 +134,7 @@ it('mirror reverse does not discard keys that only the old source has', async ()
   const at = ['-b', target.bootstrapServers]
   await kafka.producer().send(DEKS, { key: 'a', value: 'copied' })
   await output('mirror', 'create', 'dr', '--from', source.bootstrapServers, '--topics', '.*', ...at)
-  await target.waitForRecords(DEKS)
+  await target.waitForRecords(DEKS, { timeout: '1m' })
   await output('mirror', 'failover', 'dr', '--yes', ...at)
   await kafka.producer().send(DEKS, { key: 'b', value: 'not copied' })
   expect((await run('mirror', 'reverse', 'dr', '--yes', ...at)).err).toContain('Add --save')

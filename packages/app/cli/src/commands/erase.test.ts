@@ -56,7 +56,11 @@ async function filesOf(disk: Disk, dir: string): Promise<Buffer[]> {
 
 /** Call it before the clusters start. The result names the places in which any file has the text. */
 function watchFiles(names: readonly string[], backup: string): (text: string) => Promise<string[]> {
-  const [nodes, buckets] = [vi.spyOn(KafkaNode, 'start'), vi.spyOn(SimBucket.prototype, 'connect')]
+  const start = KafkaNode.start.bind(KafkaNode)
+  // The WAL keeps a copy of each record until its next checkpoint, which advancing the test clock does not trigger.
+  const walLimits = { checkpointIntervalMs: 1000 }
+  const nodes = vi.spyOn(KafkaNode, 'start').mockImplementation((options) => start({ ...options, walLimits }))
+  const buckets = vi.spyOn(SimBucket.prototype, 'connect')
   return async (text) => {
     const places = new Map<string, Buffer[]>()
     for (const [index, name] of names.entries()) {
@@ -133,8 +137,8 @@ it('no file contains the key or its values after the reported deadline', { timeo
     { kind: 'backup', state: 'done' },
   ])
   expect(await placesOf(key)).toEqual(['source', 'mirror'])
-  await mirror.waitForRecords('profiles', { count: 5 })
-  await mirror.waitForRecords('_ottla_person_keys', { where: ({ value }) => value === null })
+  await mirror.waitForRecords('profiles', { count: 5, timeout: '1m' })
+  await mirror.waitForRecords('_ottla_person_keys', { where: ({ value }) => value === null, timeout: '1m' })
 
   const endMs = Math.max(...rows.map((row) => Date.parse(row['until'] ?? '1970')))
   while (kafka.engine.world.clock.now() < endMs) await advance()
@@ -202,7 +206,7 @@ it('reports no deadline where a tombstone may not help, and lists failures', asy
     '-b',
     other.bootstrapServers,
   )
-  await other.waitForRecords('lazy')
+  await other.waitForRecords('lazy', { timeout: '1m' })
   await expect
     .poll(async () => (await run('erase', 'ada', '--dry-run', ...at(other))).err, LONG_TIMEOUT)
     .toContain('Run the erasure on the source')

@@ -165,7 +165,7 @@ it('a user that has overdrawn its CPU quota waits alone, whichever registry forw
   const { allow, send } = await start(2)
   await allow('write', 'orders')
   const register = (user: object) => send(user, 'POST /subjects/orders-value/versions', PLAIN)
-  await expect.poll(() => register(ALICE), { timeout: 15_000 }).toBe(200)
+  await expect.poll(() => register(ALICE)).toBe(200)
   const quotaOf = vi.spyOn(CpuQuotas.prototype, 'of')
   onTestFinished(() => quotaOf.mockRestore())
   expect([await register(ALICE), await register(ALICE)]).toEqual([200, 200])

@@ -70,8 +70,7 @@ function script(
     return partition
   }
   const until = async (count: number): Promise<void> => {
-    for (let i = 0; i < 200 && asked.length < count; i++) await new Promise((resolve) => setTimeout(resolve, 5))
-    expect(asked.length).toBe(count)
+    await expect.poll(() => asked.length, { interval: 5 }).toBe(count)
   }
   return { asked, fetcher, add, until }
 }

@@ -1,5 +1,6 @@
 import { PeerConnection } from '@ottla/net'
 import { type RunningKafka, startKafka } from '@ottla/testing'
+import { fastForwardWorld } from '@ottla/testing/test-support'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { Kafka, type KafkaError } from '../index.ts'
 import { eventually } from '../service.test-support.ts'
@@ -59,7 +60,8 @@ describe.each([
 
   it.each(['rejected', 'unanswered'])('never commits the records of a transaction whose abort was %s', async (name) => {
     await server.createTopics({ name, partitions: 1 })
-    await using impatient = new Kafka({ brokers: server.brokers, callTimeoutMs: 2000 })
+    const world = fastForwardWorld()
+    await using impatient = new Kafka({ brokers: server.brokers, callTimeoutMs: 15_000, world })
     const producer = impatient.producer({ transactionalId: name })
     const aborted = await producer.beginTransaction()
     await aborted.send(name, { value: 'never' })
@@ -67,7 +69,7 @@ describe.each([
       name === 'rejected'
         ? server.faults.fail('EndTxn', 'UNKNOWN_SERVER_ERROR')
         : server.faults.loseResponse('EndTxn', { times: Infinity })
-    expect(await codeOf(aborted.abort())).not.toBe('succeeded')
+    expect(await codeOf(world.clock.drive(aborted.abort()))).not.toBe('succeeded')
     fault.cancel()
     await producer.transact((tx) => tx.send(name, { value: 'a' }))
     expect(await committed(name)).toBe('a')
@@ -138,7 +140,8 @@ describe.each([
     async (fate, end, code, values) => {
       const name = `${fate}-${end}`
       await server.createTopics({ name, partitions: 1 })
-      await using impatient = new Kafka({ brokers: server.brokers, callTimeoutMs: 2000 })
+      const world = fastForwardWorld()
+      await using impatient = new Kafka({ brokers: server.brokers, callTimeoutMs: 15_000, world })
       const producer = impatient.producer({ transactionalId: name })
       const open = await producer.beginTransaction()
       await open.send(name, { value: 'a' })
@@ -146,7 +149,7 @@ describe.each([
         fate === 'applied'
           ? server.faults.loseResponse('EndTxn', { times: Infinity })
           : server.faults.fail('EndTxn', 'COORDINATOR_LOAD_IN_PROGRESS', { times: Infinity })
-      expect(await codeOf(open.commit())).not.toBe('succeeded')
+      expect(await codeOf(world.clock.drive(open.commit()))).not.toBe('succeeded')
       fault.cancel()
       expect(await codeOf(open.send(name, { value: 'never' }))).not.toBe('succeeded')
       expect(await codeOf(open[end]())).toBe(code)
@@ -259,9 +262,10 @@ describe.each([
 
   it('aborts a transaction that takes too long', async () => {
     await server.createTopics({ name: 'slow', partitions: 1 })
-    const producer = kafka.producer({ transactionalId: 'slow', transactionTimeoutMs: 100 })
+    const producer = kafka.producer({ transactionalId: 'slow', transactionTimeoutMs: 120_000 })
     const open = await producer.beginTransaction()
     await open.send('slow', { value: 'late' })
+    await server.clock.advance(120_001)
     const { transactions } = kafka.admin()
     const stateOf = async (): Promise<string> => (await transactions.describe('slow')).state
     await vi.waitFor(async () => expect(await stateOf()).toBe('CompleteAbort'), { timeout: 20_000 })

@@ -1,4 +1,4 @@
-import { assert, expect, it } from 'vitest'
+import { assert, expect, it, vi } from 'vitest'
 import { parse } from '../language/statements.ts'
 import { recordsOf, startScript } from '../script.test-support.ts'
 
@@ -8,7 +8,7 @@ const HOURLY = 'select k, count(*) as n from rekeyed window tumbling (size 1 hou
 
 /** Each partition is in order. They have 1 to 4 events per minute, so a backlog is read at different speeds. */
 async function setUp() {
-  const { kafka, script } = await startScript({ events: PARTITIONS, lookups: 1 })
+  const { kafka, script, clock } = await startScript({ events: PARTITIONS, lookups: 1 })
   await script.run(`set 'ottla.idle.timeout.ms' = '1000';
     create stream events (k string, ts bigint) with (kafka_topic = 'events', format = 'json');
     create stream lookups (k string) with (kafka_topic = 'lookups', format = 'json')`)
@@ -21,7 +21,7 @@ async function setUp() {
   }
   await kafka.producer().send('lookups', { value: '{"k":"a"}' })
   const valuesOf = async (topic: string) => (await recordsOf(kafka, topic)).map(({ value }) => String(value))
-  return { kafka, script, valuesOf }
+  return { kafka, script, clock, valuesOf }
 }
 
 it.each(['', "with (timestamp = 'ts')"])(
@@ -47,13 +47,13 @@ it('waits for all queries that fill the table of a join', async () => {
 }, 60_000)
 
 it('stops waiting for a query that is terminated', async () => {
-  const { kafka, script, valuesOf } = await setUp()
+  const { kafka, script, clock, valuesOf } = await setUp()
   await script.run(`create table counts as select k, count(*) as n from lookups group by k;
     create stream found as select l.k, n from lookups l join counts c on l.k = c.k`)
   const [writer] = script.running.values()
   await writer!.close()
   await kafka.producer().send('lookups', { value: '{"k":"a"}' })
-  await expect.poll(() => script.problems, { timeout: 30_000 }).toContainEqual(expect.stringContaining('waiting for'))
+  await clock.drive(vi.waitFor(() => expect(script.problems).toContainEqual(expect.stringContaining('waiting for'))))
   expect(await valuesOf('FOUND')).toHaveLength(1)
   await script.run(`terminate ${writer!.query.id}`)
   expect(await valuesOf('FOUND')).toHaveLength(2)

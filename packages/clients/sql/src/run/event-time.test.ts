@@ -1,4 +1,3 @@
-import { sleep } from '@ottla/base'
 import { expect, it } from 'vitest'
 import { parse } from '../language/statements.ts'
 import type { JsonObject } from '../plan/row.ts'
@@ -9,7 +8,7 @@ const daily = (grace = ''): string =>
   `select k, count(*) as n from events window tumbling (size 1 day${grace}) group by k`
 
 async function setUp() {
-  const { kafka, script } = await startScript({ events: 3, names: 1 })
+  const { kafka, script, clock } = await startScript({ events: 3, names: 1 })
   await script.run(
     "create stream events (k string, ts bigint) with (kafka_topic = 'events', format = 'json', timestamp = 'ts')",
   )
@@ -20,7 +19,7 @@ async function setUp() {
     )
   const valuesOf = async (topic: string): Promise<string[]> =>
     (await recordsOf(kafka, topic)).map(({ value }) => String(value))
-  return { kafka, script, send, valuesOf }
+  return { kafka, script, clock, send, valuesOf }
 }
 
 it('counts a bounded input in any order, unless the query sets a grace period', async () => {
@@ -95,15 +94,15 @@ it('joins the current rows on request, after loading the table', async () => {
 })
 
 it('gives an idle stream time to resume before the versions of its table expire', async () => {
-  const { kafka, script, send, valuesOf } = await setUp()
-  await script.run(`set 'ottla.idle.timeout.ms' = '8000';
+  const { kafka, script, clock, send, valuesOf } = await setUp()
+  await script.run(`set 'ottla.idle.timeout.ms' = '30000';
     create table names (id string primary key, name string, since bigint) with (kafka_topic = 'names', value_format = 'json', timestamp = 'since');
     create stream named as select k, name from events join names on k = id`)
-  await sleep(kafka.engine.world.clock, 9500)
+  await clock.runFor(35_000)
   const rename = (day: number) =>
     kafka.producer().send('names', { key: 'a', value: JSON.stringify({ name: `${day}`, since: day * DAY_MS }) })
   for (const day of [1, 2, 3]) await rename(day)
-  await sleep(kafka.engine.world.clock, 1500)
+  await clock.runFor(5000)
   await rename(4)
   await send(0, 1)
   await script.caughtUp()

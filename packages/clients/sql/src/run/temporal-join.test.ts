@@ -1,4 +1,3 @@
-import { sleep } from '@ottla/base'
 import { expect, it } from 'vitest'
 import { parse } from '../language/statements.ts'
 import { recordsOf, startScript } from '../script.test-support.ts'
@@ -6,7 +5,7 @@ import { recordsOf, startScript } from '../script.test-support.ts'
 const JOIN = 'select item, price from orders join prices on item = id emit changes'
 
 async function setUp(tableProperties = '') {
-  const { kafka, script } = await startScript({ orders: 1, prices: 2 })
+  const { kafka, script, clock } = await startScript({ orders: 1, prices: 2 })
   await script.run(`create stream orders (item string) with (kafka_topic = 'orders', value_format = 'json');
     create table prices (id string primary key, price int, ts bigint)
     with (kafka_topic = 'prices', value_format = 'json' ${tableProperties})`)
@@ -14,6 +13,7 @@ async function setUp(tableProperties = '') {
   return {
     kafka,
     script,
+    clock,
     order: (item: string, timestamp: number) => producer.send('orders', { value: JSON.stringify({ item }), timestamp }),
     setPrice: (key: string, price: number | null, timestamp: number, ts = timestamp) =>
       producer.send('prices', { key, value: price === null ? null : JSON.stringify({ price, ts }), timestamp }),
@@ -55,10 +55,10 @@ it('expires old versions in a push query whose stream is idle', async () => {
   let loadedBytes = 0
   const view = { add: async () => {}, caughtUp: async () => void (loadedBytes = bytes) }
   const running = outcome.query.run(view, stop.signal)
-  await expect.poll(() => update().then(() => bytes / loadedBytes), { timeout: 10_000 }).toBeLessThan(0.2)
+  await expect.poll(() => update().then(() => bytes / loadedBytes)).toBeLessThan(0.2)
   stop.abort()
   await running
-}, 30_000)
+})
 
 it('follows a column that moves between rows, whichever partition is read first', async () => {
   const { kafka, script } = await startScript({ trips: 1, drivers: 2 })
@@ -101,11 +101,11 @@ it('gives a push query every table update that was written before the record', a
     AbortSignal.timeout(20_000),
   )
   expect(rows).toEqual([{ ITEM: 'a', PRICE: 199 }])
-}, 30_000)
+})
 
 it('lets the idle stream of a push query resume before table versions expire', async () => {
-  const { kafka, script, order, setPrice } = await setUp()
-  await script.run("set 'ottla.idle.timeout.ms' = '5000'")
+  const { clock, script, order, setPrice } = await setUp()
+  await script.run("set 'ottla.idle.timeout.ms' = '30000'")
   const outcome = await script.execute(parse(`${JOIN} limit 1`))
   if (outcome.type !== 'query') throw new Error('expected a query')
   const rows: unknown[] = []
@@ -113,13 +113,13 @@ it('lets the idle stream of a push query resume before table versions expire', a
     { add: async (added) => void rows.push(...added), caughtUp: async () => {} },
     AbortSignal.timeout(20_000),
   )
-  await sleep(kafka.engine.world.clock, 6000)
+  await clock.runFor(35_000)
   for (const day of [1, 2, 3]) await setPrice('a', day, day * 86_400_000)
-  await sleep(kafka.engine.world.clock, 1000)
+  await clock.runFor(5000)
   await order('a', 86_400_000)
   await running
   expect(rows).toEqual([{ ITEM: 'a', PRICE: 1 }])
-}, 30_000)
+})
 
 it.each(['temporal', 'current'])(
   'waits in a %s join for a table that is repartitioned more often than the stream',

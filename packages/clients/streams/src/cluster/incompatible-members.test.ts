@@ -17,7 +17,7 @@ test('an application waits for members with another assignor, and says so once',
   await using kafka = new Kafka({ brokers: server.brokers, logger })
   const old = kafka.consumer({ groupId: 'sums', topics: [input], partitionAssignors: ['range'] })
   const reading = old.run({ eachRecord: () => {} })
-  await vi.waitFor(() => expect(old.assignment).toHaveLength(1), { timeout: 10_000 })
+  await vi.waitFor(() => expect(old.assignment).toHaveLength(1))
 
   const values: number[] = []
   const builder = new StreamsBuilder()
@@ -25,7 +25,7 @@ test('an application waits for members with another assignor, and says so once',
   await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'sums' })
   const running = streams.run()
   const waits = () => messages.filter((message) => message.includes('incompatible members'))
-  await vi.waitFor(() => expect(waits()).toHaveLength(1), { timeout: 10_000 })
+  await vi.waitFor(() => expect(waits()).toHaveLength(1))
   await kafka.producer().send(input, { key: 'a', value: 7 })
   await old.close()
   await reading

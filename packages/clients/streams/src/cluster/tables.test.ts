@@ -41,4 +41,4 @@ test('joined tables are counted by another key, even after a value has changed',
   expect(found.size).toBe(2)
   await streams.close()
   await running
-}, 30_000)
+})

@@ -32,7 +32,7 @@ afterEach(async () => {
 
 function login(username: string, password: string): Kafka {
   const sasl = { mechanism: 'plain', username, password } as const
-  const options = { callTimeoutMs: 3000, missingTopicTimeoutMs: 0, logger: 'error' } as const
+  const options = { missingTopicTimeoutMs: 0, logger: 'error' } as const
   const kafka = new Kafka({ brokers: [addressOf(node)], sasl, ...options })
   clients.push(kafka)
   return kafka

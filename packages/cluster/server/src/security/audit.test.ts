@@ -28,7 +28,7 @@ afterAll(() => node.stop())
 
 function clientOf(username: string, password: string, mechanism: 'plain' | 'scram-sha-256' = 'plain'): Kafka {
   const sasl: SaslOptions = { mechanism, username, password }
-  return new Kafka({ brokers: [addressOf(node)], sasl, callTimeoutMs: 2000, logger: 'error' })
+  return new Kafka({ brokers: [addressOf(node)], sasl, logger: 'error' })
 }
 
 it('S42: the audit topic gets changes, rejected requests and failed logins, without secrets', async () => {

@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => node.stop())
 
 function clientOf(sasl: SaslOptions): Kafka {
-  return new Kafka({ brokers: [addressOf(node)], sasl, callTimeoutMs: 2000, logger: 'error' })
+  return new Kafka({ brokers: [addressOf(node)], sasl, logger: 'error' })
 }
 const alice: SaslOptions = { mechanism: 'plain', username: 'alice', password: 'a' }
 

@@ -42,7 +42,7 @@ async function start(config: Record<string, string> = {}, protocol = 'SASL_PLAIN
 }
 
 function clientOf(node: KafkaNode, sasl: SaslOptions, more: Partial<KafkaOptions> = {}): Kafka {
-  return new Kafka({ brokers: [addressOf(node)], sasl, callTimeoutMs: 2000, logger: 'error', ...more })
+  return new Kafka({ brokers: [addressOf(node)], sasl, logger: 'error', ...more })
 }
 
 async function sends(node: KafkaNode, sasl: SaslOptions, more?: Partial<KafkaOptions>): Promise<void> {

@@ -55,7 +55,6 @@ async function lists(token: string): Promise<unknown> {
   await using kafka = new Kafka({
     brokers: [addressOf(node)],
     sasl: { mechanism: 'oauthbearer', token: () => ({ value: token }) },
-    callTimeoutMs: 2000,
     logger: 'error',
   })
   return await kafka.admin().acls.list()

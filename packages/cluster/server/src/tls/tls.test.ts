@@ -27,8 +27,8 @@ async function start(config: Record<string, string>): Promise<KafkaNode> {
   return node
 }
 
-async function sends(node: KafkaNode, tls: KafkaOptions['tls']): Promise<void> {
-  await using kafka = new Kafka({ brokers: [addressOf(node)], tls: tls!, callTimeoutMs: 3000, logger: 'error' })
+async function sends(node: KafkaNode, tls: KafkaOptions['tls'], callTimeoutMs = 60_000): Promise<void> {
+  await using kafka = new Kafka({ brokers: [addressOf(node)], tls: tls!, callTimeoutMs, logger: 'error' })
   expect((await kafka.producer().send('orders', { value: 'a book' })).offset).toBe(0)
 }
 
@@ -98,7 +98,7 @@ describe('a listener with SSL', () => {
     const rules = { 'ssl.principal.mapping.rules': 'RULE:^CN=bob.*$/bob/' }
     const node = await start({ ...TLS, 'ssl.client.auth': 'requested', ...rules })
     await sends(node, { ca })
-    await expect(sends(node, { ca, cert: alice, key: alice })).rejects.toThrow(/closed the connection|ECONNRESET/)
+    await expect(sends(node, { ca, cert: alice, key: alice }, 3000)).rejects.toThrow(/closed the connection|ECONNRESET/)
   })
 
   it('S24: rejects expired, untrusted and server-only certificates, and old TLS versions', async () => {

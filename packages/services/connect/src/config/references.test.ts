@@ -12,7 +12,7 @@ it('logs the reference instead of its value when a task fails', async () => {
   })
   const file = `${dir}/\${env:SHOP_TOKEN}/missing`
   await ask('PUT', '/connectors/shop/config', { 'connector.class': 'FileStreamSink', topics: 'orders', file })
-  await vi.waitFor(() => expect(log.join()).toContain('ENOENT'), { timeout: 10_000 })
+  await vi.waitFor(() => expect(log.join()).toContain('ENOENT'))
   expect(log.join()).not.toContain('canary')
   expect(log.join()).toContain('${env:SHOP_TOKEN}')
 })

@@ -63,7 +63,7 @@ it('shows failed connectors, and no passwords', async () => {
     { name: 'shop', kind: 'ShopSink', status: 'failed', failedTasks: 1, reason: 'no field id', topics: ['orders'] },
   ])
   await expect
-    .poll(async () => ((await get('/api/overview')) as Overview).problems, { timeout: 10_000 })
+    .poll(async () => ((await get('/api/overview')) as Overview).problems)
     .toMatchObject([{ kind: 'connector', subject: 'shop', text: 'has failed: no field id' }])
   const { entries } = (await get('/api/connectors/shop/settings')) as Settings
   const secrets = entries.filter(({ isSecret }) => isSecret).map(({ name, value }) => [name, value])

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { fetchBatches } from '@ottla/client/internal'
 import { startKafka } from '@ottla/testing'
+import { fastForwardWorld } from '@ottla/testing/test-support'
 import { expect, it, onTestFinished } from 'vitest'
 import type { Overview } from '../api-types.ts'
 import { serveConsole } from '../console.test-support.ts'
@@ -12,15 +13,16 @@ it('the overview reports missing remote segments, once per topic', async () => {
   const store = mkdtempSync(join(tmpdir(), 'ottla-store-'))
   onTestFinished(() => rmSync(store, { recursive: true }))
   await using server = await startKafka({ config: { 'ottla.remote.storage': store } })
-  await using kafka = new Kafka({ brokers: server.brokers })
+  const world = fastForwardWorld()
+  await using kafka = new Kafka({ brokers: server.brokers, world })
   const configs = { 'remote.storage.enable': 'true', 'local.retention.ms': '3600000' }
   await kafka.admin().topics.create({ name: 'history', partitions: 2, configs })
   for (const partition of [0, 1]) await kafka.producer().send('history', { partition, value: 'old' })
   await server.clock.advance('2h')
   for (const name of readdirSync(store)) rmSync(join(store, name), { recursive: true })
   for (const partition of [0, 1]) {
-    const fetching = fetchBatches(kafka.engine, { topic: 'history', partition }, 0, 1000, { totalTimeoutMs: 5000 })
-    await expect(fetching).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+    const fetching = fetchBatches(kafka.engine, { topic: 'history', partition }, 0, 1000, { totalTimeoutMs: 30_000 })
+    await expect(world.clock.drive(fetching)).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
   }
   const url = await serveConsole(server.bootstrapServers)
   const { problems } = (await (await fetch(`${url}/api/overview`)).json()) as Overview

@@ -154,7 +154,7 @@ describe('a member with the protocol of KIP-848', () => {
       const share = Math.floor(PARTITIONS / members.length)
       const isSettled = (): boolean =>
         holders.size === PARTITIONS && members.every(({ owned }) => owned.length >= share)
-      for (let i = 0; i < 400 && !isSettled(); i++) await sleep(5)
+      await expect.poll(() => failures.length > 0 || isSettled(), { interval: 5 }).toBe(true)
       expect({ failures, settled: isSettled() }).toEqual({ failures: [], settled: true })
       await Promise.all(members.map(({ member }) => member.leave()))
       expect(holders.size + coordinator.members.size).toBe(0)

@@ -18,8 +18,7 @@ import { groupCoordinator } from '../../internal.ts'
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 async function until(isTrue: () => boolean): Promise<void> {
-  for (let i = 0; i < 1000 && !isTrue(); i++) await sleep(5)
-  expect(isTrue()).toBe(true)
+  await expect.poll(isTrue, { interval: 5 }).toBe(true)
 }
 
 describe('a group', () => {
