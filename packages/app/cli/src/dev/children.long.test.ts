@@ -40,7 +40,7 @@ it.runIf(process.platform === 'linux')(
 
     const before = childrenOf(node)
     for (const name of ['console', 'registry']) process.kill(before[name]!, 'SIGKILL')
-    await vi.waitFor(() => expect(node.err.match(/it starts again/g)).toHaveLength(2), WAIT)
+    await vi.waitFor(() => expect(node.err.match(/restarting it/g)).toHaveLength(2), WAIT)
     expect(await useBoth()).toEqual([200, 200])
 
     const body = JSON.stringify({ name: 'endless', config: { 'connector.class': 'Endless' } })

@@ -31,7 +31,7 @@ it.each([
   ['a huge host name', "url_extract_host('http://' || s)"],
   ['huge decimals', each("cast(lpad('', 100000, '7') as decimal) % 3")],
 ])('limits the work for a row: %s', async (_name, items) => {
-  await expect(ask(`select ${items} from notes`, { notes })).rejects.toThrow(/steps|levels/)
+  await expect(ask(`select ${items} from notes`, { notes })).rejects.toThrow(/work limit|levels/)
 })
 
 it('limits the copies of a match', async () => {
@@ -52,7 +52,7 @@ it('limits the windows of a record, and they share its steps', async () => {
     `select count(*), ${item} from notes window hopping (size 1 day, advance by ${advance})`
   await expect(ask(query('1', '1 millisecond'), { notes })).rejects.toThrow('at most 10000 windows')
   const heavy = query('array_length(generate_series(1, 1000000))', '1 minute')
-  await expect(ask(heavy, { notes })).rejects.toThrow('steps')
+  await expect(ask(heavy, { notes })).rejects.toThrow('work limit')
   expect(await ask(query('1', '1 minute'), { notes })).toHaveLength(1440)
 })
 
