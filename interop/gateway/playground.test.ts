@@ -88,7 +88,7 @@ test("the reader's code runs, and its errors are shown", async () => {
     `${head}await kafka.producer({ compression: 'gzip' }).send('orders', { value: 'a'.repeat(999) })`,
   )
   await part('Output of the producer')
-    .getByText(/the playground has no/)
+    .getByText(/is not available in the playground/)
     .first()
     .waitFor()
   await run('Producer', 'const = 1')

@@ -208,7 +208,7 @@ test('unknown mechanism', () =>
     /It offers PLAIN/,
   ))
 test('certificate of an unknown authority', () => fails({ brokers: [tls], tls: true }, /self-signed certificate/))
-test('TLS on a port without TLS', () => fails({ brokers: [plain], tls: true }, /perhaps this port has no TLS/))
+test('TLS on a port without TLS', () => fails({ brokers: [plain], tls: true }, /the port may not use TLS/))
 test('no TLS on a port with TLS', () => fails({ brokers: [tls] }, /TLS/i))
 test('the server killed under load', () => killedUnderLoad(server))
 test('Ottla killed under load', killedOttla)

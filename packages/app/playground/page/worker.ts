@@ -19,7 +19,7 @@ export function reset(): void {
   workerError.value = null
   worker = new Worker('worker.js')
   worker.onerror = (event) => {
-    workerError.value = `The cluster has failed: ${event.message || 'worker.js cannot be loaded'}`
+    workerError.value = `The cluster failed: ${event.message || 'worker.js cannot be loaded'}`
   }
   worker.onmessage = ({ data }: MessageEvent<Snapshot>) => {
     snapshot.value = data

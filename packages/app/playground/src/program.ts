@@ -59,7 +59,9 @@ export class Program implements ProgramView {
     const body = code.replace(IMPORT, (_, names: string, from: string) => {
       return `const {${names.replaceAll(' as ', ': ')}} = importOf('${from}');`
     })
-    if (/^\s*import\s/m.test(body)) throw new Error("Write imports in this form: import { Kafka } from 'ottla/client'")
+    if (/^\s*import\s/m.test(body)) {
+      throw new Error("Unsupported import syntax. Use this form: import { Kafka } from 'ottla/client'")
+    }
     await new AsyncFunction(...Object.keys(globals), `'use strict'; { ${body}\n}`)(...Object.values(globals))
     this.#hasReturned = true
   }
@@ -69,7 +71,7 @@ export class Program implements ProgramView {
       return { setTimeout: (ms: number) => new Promise<void>((resolve) => void this.#timer(resolve, ms, false)) }
     }
     if (name !== 'ottla/client') {
-      throw new Error(`The playground has only ottla/client and node:timers/promises, not ${name}`)
+      throw new Error(`Cannot import ${name}: the playground provides only ottla/client and node:timers/promises`)
     }
     const logger: Logger = {
       log: (level, message) => (level === 'warn' || level === 'error' ? this.#print(true, message) : undefined),

@@ -70,12 +70,12 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
   const [first, last] = seedRange(values.seed, values.seeds)
   const faults = values.faults?.split(',').filter((name) => name !== '') ?? null
   const unknown = faults?.find((name) => !FAULTS.includes(name as Fault))
-  if (unknown !== undefined) throw new UsageError(`there is no fault ${unknown}`)
+  if (unknown !== undefined) throw new UsageError(`unknown fault "${unknown}"`)
   if (values.plant !== undefined && PLANTS[values.plant] === undefined) {
-    throw new UsageError(`there is no plant ${values.plant}`)
+    throw new UsageError(`unknown bug "${values.plant}" for --plant`)
   }
   if (values.cluster !== undefined && !(values.cluster in SHAPES)) {
-    throw new UsageError(`there is no cluster ${values.cluster}`)
+    throw new UsageError(`unknown cluster layout "${values.cluster}"`)
   }
   return {
     first,
@@ -187,7 +187,7 @@ function seedRange(seed: string | undefined, seeds: string | undefined): readonl
 function numberOf(name: string, text: string | undefined, fallback: number): number {
   const value = text === undefined ? fallback : Number(text)
   if (text !== undefined && !(Number.isFinite(value) && value >= 0)) {
-    throw new UsageError(`--${name} ${text} is not a number`)
+    throw new UsageError(`--${name} must be a non-negative number, not "${text}"`)
   }
   return value
 }

@@ -65,7 +65,7 @@ export class Nemesis {
     while (!this.#isFinished && this.#faults.length > 0) {
       await sleep(this.#world.clock, this.#random.float() * this.#swarm.faultEveryMs)
       for (const { id, fatal } of this.#cluster.nodes) {
-        if (fatal !== null) throw new NodeFailure(`node ${id} gave up: ${fatal.message}`)
+        if (fatal !== null) throw new NodeFailure(`node ${id} stopped after a fatal error: ${fatal.message}`)
       }
       if (this.#disaster !== null && this.#random.chance(0.3)) await this.#inflictDisaster()
       else if (!this.#isFinished) await this.inflict(this.#random.pick(this.#faults), this.#pickVictims())
@@ -197,7 +197,7 @@ export class Nemesis {
     try {
       return await node.start()
     } catch (error) {
-      throw new NodeFailure(`node ${node.id} does not start: ${(error as Error).message}`, { cause: error })
+      throw new NodeFailure(`node ${node.id} failed to start: ${(error as Error).message}`, { cause: error })
     }
   }
 
@@ -205,7 +205,7 @@ export class Nemesis {
     try {
       await node.stop()
     } catch (error) {
-      throw new NodeFailure(`node ${node.id} does not stop: ${(error as Error).message}`, { cause: error })
+      throw new NodeFailure(`node ${node.id} failed to stop: ${(error as Error).message}`, { cause: error })
     }
   }
 
@@ -284,7 +284,7 @@ export class Nemesis {
     const deadline = clock.monotonic() + REJOIN_TIMEOUT_MS
     while (!nodes.every((node) => this.#quorum.votes(node))) {
       const ids = nodes.map(({ id }) => id).join(', ')
-      if (clock.monotonic() > deadline) throw new NodeFailure(`controllers ${ids} do not vote again`)
+      if (clock.monotonic() > deadline) throw new NodeFailure(`timed out waiting for controllers ${ids} to vote again`)
       await sleep(clock, 100)
     }
   }

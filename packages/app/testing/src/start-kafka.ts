@@ -145,7 +145,9 @@ export async function startKafka(options: StartKafkaOptions = {}): Promise<Runni
     assertOptions('`gateway`', gateway, { allowedOrigins: option.arrayOf(option.string) })
   }
   if (typeof mqtt === 'object') assertOptions('`mqtt`', mqtt, { routes: option.arrayOf(option.string) })
-  if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use a positive integer`)
+  if (!Number.isInteger(brokers) || brokers < 1) {
+    throw new Error(`\`brokers\` must be a positive integer, but is ${brokers}`)
+  }
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
   const strings = Object.entries(config).filter((entry): entry is [string, string] => typeof entry[1] === 'string')
   const resolved = { ...config, ...Object.fromEntries(await resolveOwnReferences(new Map(strings))) }

@@ -13,7 +13,7 @@ it('refuses options with a wrong shape', async () => {
   expect(consumer({ retry: { delaysMs: ['1m'] } })).toThrow('numbers in ms')
   expect(consumer({ retry: { deadLetterTopic: topic('dead') } })).toThrow('the name of a topic')
   expect(() => topic('rides', { key: string as never })).toThrow('Call the function')
-  expect(() => topic('rides', { value: { type: 'record' } as never })).toThrow('put a schema into')
+  expect(() => topic('rides', { value: { type: 'record' } as never })).toThrow('wrap a schema in')
   await expect(startKafka({ schemaRegistry: true } as never)).rejects.toThrow(
     'no option `schemaRegistry`. Did you mean registry?',
   )

@@ -92,7 +92,7 @@ export function topic<K = Buffer, V = Buffer, KeyInput = K, ValueInput = V>(
     const advice =
       typeof serde === 'function'
         ? 'Call the function: `string()`, not `string`'
-        : 'Use `string()` of ottla/client, or put a schema into `json(…)`, `avro(…)` or `protobuf(…)` of ottla/schema'
+        : 'Use `string()` from ottla/client, or wrap a schema in `json(…)`, `avro(…)` or `protobuf(…)` from ottla/schema'
     throw new TypeError(`the ${part} of the topic "${name}" is not a serde. ${advice}`)
   }
   const raw = bytes() as Serde<unknown>

@@ -29,7 +29,7 @@ export function checkedEntry(given: { readonly [Part in keyof CatalogEntry]?: un
   if (text === null || text.length > MAX_DESCRIPTION_LENGTH || /[^\P{Cc}\n\t]/u.test(text)) {
     throwInvalid(`the description must have at most ${MAX_DESCRIPTION_LENGTH} characters, and no control characters`)
   }
-  if (!Array.isArray(tags) || tags.length > MAX_TAGS) throwInvalid(`the tags must be a list of at most ${MAX_TAGS}`)
+  if (!Array.isArray(tags) || tags.length > MAX_TAGS) throwInvalid(`expected a list of at most ${MAX_TAGS} tags`)
   if (!tags.every((tag): tag is string => typeof tag === 'string' && TAG_PATTERN.test(tag))) {
     throwInvalid('a tag must consist of 1 to 60 letters, digits or the characters _.:/=-')
   }

@@ -55,7 +55,7 @@ function voterProblems(quorum: Quorum, isController: (nodeId: number) => boolean
   const found = new Map<number, readonly [problem: string, details: string]>()
   for (const voter of quorum.voters.filter((voter) => !isCaughtUp(quorum, voter))) {
     const missing = voter.endOffset < 0 ? 'has not fetched from the leader' : 'is down, or lags behind the leader'
-    found.set(voter.nodeId, ['missing voter', `${missing}. Start it, or remove it if it is gone`])
+    found.set(voter.nodeId, ['missing voter', `${missing}. Start it, or remove it if it is lost`])
   }
   for (const { nodeId } of quorum.observers.filter((observer) => isCaughtUp(quorum, observer))) {
     const isVoter = quorum.voters.some((voter) => voter.nodeId === nodeId)
@@ -133,7 +133,7 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
     responding.map(({ id }) => id),
   )
   for (const { id } of brokers.filter(({ isFenced }) => isFenced)) {
-    problems.push(brokerProblem(id, 'fenced', 'is down or unhealthy. Start it, or unregister it if it is gone'))
+    problems.push(brokerProblem(id, 'fenced', 'is down or unhealthy. Start it, or unregister it if it is lost'))
   }
   for (const { id, directories } of reports) {
     if (directories instanceof KafkaError) problems.push(brokerProblem(id, 'no response', directories.message))

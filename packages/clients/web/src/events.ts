@@ -135,13 +135,13 @@ async function* eventsOf(
   try {
     const response = await withIdleTimeout(connection.request(path, { query, signal: controller.signal }))
     if (response.headers.get('content-type')?.startsWith('text/event-stream') !== true) {
-      throw new GatewayError(404, `${response.url} is not a gateway`)
+      throw new GatewayError(404, `${response.url} is not a gateway: it did not return an event stream`)
     }
     const reader = (response.body as ReadableStream<Uint8Array>).getReader()
     const decoder = new TextDecoder()
     for (let rest = ''; ; ) {
       const { done, value } = await withIdleTimeout(wrapNetworkError(reader.read(), controller.signal))
-      if (done) throw new GatewayError(0, 'the stream has ended')
+      if (done) throw new GatewayError(0, 'the event stream ended unexpectedly')
       const blocks = (rest + decoder.decode(value, { stream: true })).split('\n\n')
       rest = blocks.pop()!
       if (rest.length > MAX_RESPONSE_CHARS) throwTooLong()

@@ -48,7 +48,7 @@ export function activationRecords(state: ControllerState, options: ControllerOpt
 
 function emptyLogRecords(options: ControllerOptions): MetadataRecord[] {
   if (options.bootstrapRecords.length === 0) {
-    throw new Error('the cluster has no metadata yet, and bootstrap.checkpoint is damaged')
+    throw new Error('cannot bootstrap: the cluster has no metadata yet, and bootstrap.checkpoint is damaged')
   }
   const levels = new Map<string, number>()
   for (const entry of options.bootstrapRecords) {

@@ -159,7 +159,10 @@ export class DelegationTokenControl {
 
   #requireSettings(): DelegationTokenSettings {
     if (this.#settings === null) {
-      throw new ControllerError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, 'delegation.token.secret.key is not set')
+      throw new ControllerError(
+        ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED,
+        'delegation tokens are disabled: delegation.token.secret.key is not set',
+      )
     }
     if (this.#state.metadataVersion < DELEGATION_TOKENS_SINCE) {
       throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, 'metadata.version is too old for delegation tokens')

@@ -231,7 +231,7 @@ export class ControllerState {
 
   #topic(id: Uuid): TopicState {
     const topic = this.topics.get(id)
-    if (topic === undefined) throw new Error(`a record changes topic ${id}, which does not exist`)
+    if (topic === undefined) throw new Error(`a metadata record changes topic ${id}, which does not exist`)
     return topic
   }
 }

@@ -698,6 +698,6 @@ export class PartitionLog {
       segment.file = null
     }
     log.tail.clear()
-    this.#writer.rejectFlushes(new Error(`${log.partitionLabel} is closed`))
+    this.#writer.rejectFlushes(new Error(`the log of ${log.partitionLabel} is closed`))
   }
 }

@@ -99,7 +99,9 @@ async function openLog({ world, config }: StoredLogOptions, dir: string, recover
     verifiesAllSegments: true,
     world,
   })
-  if (log.state !== 'online') throw log.problem ?? new DamagedMetadataError(`${dir}: the log is ${log.state}`)
+  if (log.state !== 'online') {
+    throw log.problem ?? new DamagedMetadataError(`cannot open ${dir}: the log is ${log.state}`)
+  }
   return log
 }
 

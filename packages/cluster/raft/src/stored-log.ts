@@ -332,7 +332,7 @@ export class StoredLog {
   #onFlushed(): void {
     const { state, endOffset, problem } = this.#log
     if (state === 'failed' || state === 'corrupt') {
-      this.#fail(problem ?? new Error('the metadata log failed'))
+      this.#fail(problem ?? new Error('the metadata log failed to flush'))
       return
     }
     if (this.#truncating) return

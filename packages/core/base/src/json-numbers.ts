@@ -38,7 +38,7 @@ export function hasMoreJsonValues(json: string | Uint8Array, max: number): boole
 
 /** Call before `JSON.parse` of untrusted input. Throws RangeError. */
 export function checkJsonSize(json: string | Uint8Array): void {
-  if (hasMoreJsonValues(json, MAX_VALUES)) throw new RangeError(`the JSON has more than ${MAX_VALUES} values`)
+  if (hasMoreJsonValues(json, MAX_VALUES)) throw new RangeError(`the JSON exceeds the limit of ${MAX_VALUES} values`)
 }
 
 /** `numberOf` gets each number with its text, and returns its value in the result. Throws SyntaxError or RangeError. */

@@ -5,7 +5,7 @@ import { hasMoreJsonValues, parseJson } from './json-numbers.ts'
 it('counts the values of JSON, but nothing inside its strings', () => {
   const text = String.raw`[{"a":"\",,,[[[{{{"},1,2]`
   expect([hasMoreJsonValues(text, 4), hasMoreJsonValues(Buffer.from(text), 3)]).toEqual([false, true])
-  expect(() => parseJson(`[${'{},'.repeat(600_000)}0]`)).toThrow('the JSON has more than 1000000 values')
+  expect(() => parseJson(`[${'{},'.repeat(600_000)}0]`)).toThrow('the JSON exceeds the limit of 1000000 values')
 })
 
 it('abridges long strings, long lists and cycles, and keeps small values', () => {

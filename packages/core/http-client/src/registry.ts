@@ -16,7 +16,7 @@ const REQUEST_TIMEOUT_MS = 30_000
 export function connectRegistry(address: RegistryAddress, tls?: ConnectionOptions): RegistryConnection {
   const urls = splitUrls(String(address.url))
   if (!urls.every((url) => /^https?:\/\//i.test(url) && URL.canParse(url))) {
-    throw new TypeError('the address of the schema registry must be a URL like http://localhost:8081')
+    throw new TypeError('the address of the schema registry must be a URL such as http://localhost:8081')
   }
   const { requestTimeoutMs: timeoutMs = REQUEST_TIMEOUT_MS, authentication } = address
   const authorize = authentication && authorizationOf(authentication)

@@ -86,7 +86,7 @@ export async function readResponse(host: string, response: StreamedResponse, max
   for await (const chunk of response.chunks) {
     size += chunk.length
     if (size > maxBytes) {
-      const reason = `the response has more than ${maxBytes} bytes`
+      const reason = `the response exceeds ${maxBytes} bytes`
       throw new HttpClientError('RESPONSE_TOO_LARGE', host, reason, response.status)
     }
     chunks.push(chunk)

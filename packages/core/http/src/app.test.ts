@@ -48,7 +48,7 @@ it('ignores a trailing slash, and refuses wrong paths and methods', async () => 
   expect(await call('/names/:name')).toEqual([200, ':name'])
   expect(await call('/names//')).toEqual([404, 'HTTP 404 Not Found'])
   expect(await call('/names/a', { method: 'PUT' })).toEqual([405, 'HTTP 405 Method Not Allowed'])
-  expect(await call('/names/%E0')).toEqual([400, 'the path contains "%E0", which is not valid'])
+  expect(await call('/names/%E0')).toEqual([400, 'invalid path segment "%E0"'])
 })
 
 it('responds to HEAD with the length and no body, also without a host', async () => {
@@ -70,7 +70,7 @@ function exchangeOf(incoming: Readable): Exchange {
 
 it('refuses a body with too many JSON values before anybody parses it', async () => {
   const exchange = exchangeOf(new PassThrough().end('['.repeat(250_001)))
-  await expect(readBody(exchange)).rejects.toThrow('more than 250000 JSON values')
+  await expect(readBody(exchange)).rejects.toThrow('exceeds the limit of 250000 JSON values')
 })
 
 it('refuses a body that is cut off while it is read, or before', async () => {

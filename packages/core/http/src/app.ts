@@ -50,7 +50,7 @@ export const checkPath: MiddlewareHandler = async (c, next) => {
     try {
       decodeURIComponent(part)
     } catch {
-      throw new HttpError(400, `the path contains "${part}", which is not valid`)
+      throw new HttpError(400, `invalid path segment "${part}"`)
     }
   }
   await next()

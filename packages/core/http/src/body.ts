@@ -77,7 +77,7 @@ export function bodyTooLarge(maxBytes: number): HttpError {
 /** Returns `bytes`, or throws HttpError 413. `readBody` includes this check. */
 export function limitJsonValues(bytes: Buffer): Buffer {
   if (!hasMoreJsonValues(bytes, MAX_JSON_VALUES)) return bytes
-  throw new HttpError(413, `the request has more than ${MAX_JSON_VALUES} JSON values`)
+  throw new HttpError(413, `the request exceeds the limit of ${MAX_JSON_VALUES} JSON values`)
 }
 
 /** Throws HttpError 415. This also prevents CSRF, because a cross-origin page cannot send JSON without a preflight. */

@@ -47,7 +47,7 @@ it.each([
   ['${narrow:SHOP_TOKEN}', 'excludes it'],
   [`\${files:${file}:missing}`, 'has no key'],
   [`\${dir:${dir}:missing}`, 'does not exist'],
-  [`\${dir:${dir}:.}`, 'not a regular file'],
+  [`\${dir:${dir}:.}`, 'must be a regular file'],
   ['${files:${vars:SHOP_TOKEN}:password}', 'unresolved placeholder'],
   ['${vars:SHOP_TOKEN', 'unresolved placeholder'],
   ['${SHOP_TOKEN}', 'unresolved placeholder'],

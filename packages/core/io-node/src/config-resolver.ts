@@ -178,7 +178,7 @@ async function lookUp(reference: ConfigReference, scope: Scope): Promise<string>
   if (provider === undefined) throw new Error(`${prefix}.class must be one of ${[...PROVIDERS.keys()].join(', ')}`)
   const allowlistKey = `${prefix}.param.${provider.allowlistParam}`
   const allowlist = declarations.get(allowlistKey)?.trim()
-  if (!isTrusted && !allowlist) throw new Error(`${source} need ${allowlistKey}`)
+  if (!isTrusted && !allowlist) throw new Error(`${source} must set ${allowlistKey}`)
   return await provider.read(reference, allowlist, scope)
 }
 
@@ -226,7 +226,7 @@ export async function readConfigFile(path: string): Promise<string> {
 export async function readConfigBytes(path: string): Promise<Buffer> {
   const stats = await stat(path)
   if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return await readFile(path)
-  throw Object.assign(new Error(`${path} is not a regular file of at most 1 MiB`), {
-    code: 'not a regular file within the size limit',
+  throw Object.assign(new Error(`${path} must be a regular file no larger than 1 MiB`), {
+    code: 'not a regular file, or too large',
   })
 }

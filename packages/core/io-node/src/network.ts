@@ -144,19 +144,19 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
   const code = error.code ?? 'EUNKNOWN'
   if (code === 'ECONNRESET') {
     return new NetworkError(
-      `TLS with ${formatAddress(address)}: the peer closed the connection during the handshake; perhaps this port has no TLS`,
+      `TLS with ${formatAddress(address)} failed: the peer closed the connection during the handshake; the port may not use TLS`,
       code,
       error,
     )
   }
   // In TLS 1.2, a missing client certificate is reported only as a generic handshake failure.
   if (/_ALERT_(HANDSHAKE_FAILURE|BAD_CERTIFICATE)$/.test(code)) {
-    const message = `TLS with ${formatAddress(address)}: the peer rejected the connection. It may require a client certificate`
+    const message = `TLS with ${formatAddress(address)} failed: the peer rejected the connection. It may require a client certificate`
     return new NetworkError(message, CERTIFICATE_REQUIRED_CODE, error)
   }
   // System errors, and failures of an overloaded or restarting peer.
   if (/^E[A-Z]+$|_ALERT_INTERNAL_ERROR$|_UNEXPECTED_EOF_/.test(error.code ?? '')) return connectError(address, error)
-  return new NetworkError(`TLS with ${formatAddress(address)}: ${error.message} (${code})`, 'ETLS', error)
+  return new NetworkError(`TLS with ${formatAddress(address)} failed: ${error.message} (${code})`, 'ETLS', error)
 }
 
 function connectError(address: Address, error: NodeJS.ErrnoException): NetworkError {

@@ -110,7 +110,9 @@ export class SimClock implements Clock {
       while (!settled) {
         if (!this.#runDeferred() && !this.#fireNext(Infinity)) throw new Error('the simulation has nothing left to run')
         await this.#drain()
-        if (this.#monotonicMs > deadline) throw new Error(`not done after ${limitMs} ms of virtual time`)
+        if (this.#monotonicMs > deadline) {
+          throw new Error(`the simulation timed out after ${limitMs} ms of virtual time`)
+        }
       }
     })
     return await work

@@ -284,7 +284,7 @@ describe('bad input', () => {
       const { server, closed } = await sent(length(value))
       expect(closed).toBe(true)
       expect(server.closes()).toEqual(['protocol'])
-      expect(server.lastDetail()).toBe(`a frame of ${value} bytes`)
+      expect(server.lastDetail()).toBe(`invalid frame length of ${value} bytes`)
     }
   })
 

@@ -285,7 +285,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
         ? length >= MIN_HEADERLESS_BYTES && length <= MAX_UNAUTHENTICATED_REQUEST_BYTES
         : length >= MIN_REQUEST_BYTES
     if (isInRange && length <= this.#host.limits.maxRequestBytes) return true
-    this.closeInOrder({ kind: 'protocol', detail: detectForeignProtocol(bytes, start) ?? `a frame of ${length} bytes` })
+    this.closeInOrder({
+      kind: 'protocol',
+      detail: detectForeignProtocol(bytes, start) ?? `invalid frame length of ${length} bytes`,
+    })
     return false
   }
 
@@ -339,7 +342,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     }
     const frame = policy.addHeader?.(bytes) ?? bytes
     if (frame.length < MIN_REQUEST_BYTES) {
-      this.closeInOrder({ kind: 'protocol', detail: `a frame of ${frame.length} bytes` })
+      this.closeInOrder({ kind: 'protocol', detail: `invalid frame length of ${frame.length} bytes` })
       return
     }
     const host = { pool: this.#host.pool, nowMs: this.#host.clock.monotonic(), borrow: policy.borrow }
@@ -509,10 +512,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
 function detectForeignProtocol(bytes: Buffer, start: number): string | null {
   const first = bytes.toString('latin1', start, start + 4)
   if (/^(GET|PUT|HEAD|POST|DELE|OPTI|CONN|PATC|PRI) ?/.test(first)) {
-    return 'an HTTP request: this port speaks the Kafka protocol'
+    return 'received an HTTP request: this port speaks the Kafka protocol'
   }
   if (bytes[start] === 0x16 && bytes[start + 1] === 0x03) {
-    return 'a TLS handshake: this listener is plaintext, the client is set to SSL'
+    return 'received a TLS handshake: this listener is plaintext, but the client is configured for SSL'
   }
   return null
 }

@@ -176,7 +176,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     }
     const fromIp = this.#countByIp.get(ip) ?? 0
     if (fromIp >= this.#maxConnectionsFrom(ip)) {
-      this.#refuse(transport, `${fromIp} connections from ${ip}`)
+      this.#refuse(transport, `limit reached: ${fromIp} connections from ${ip}`)
       return
     }
     if (this.#unauthenticated.size >= this.limits.maxUnauthenticated && !this.#unauthenticated.evictFor(ip)) {
@@ -184,7 +184,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
       return
     }
     if (this.connectionCount >= this.#maxConnections() && !this.#evictFor(ip)) {
-      this.#refuse(transport, `${this.connectionCount} connections, and none can be evicted`)
+      this.#refuse(transport, `limit reached: ${this.connectionCount} connections, and none can be evicted`)
       return
     }
     this.#countByIp.set(ip, this.connectionsFrom(ip) + 1)

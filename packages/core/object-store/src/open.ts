@@ -17,7 +17,7 @@ const configError = (message: string): Error => new ObjectStoreError('refused', 
 export async function openObjectStore(url: string, options: ObjectStoreOptions = {}): Promise<ObjectStore> {
   const { partSizeBytes = 8 * 1024 * 1024, timeoutMs = 60_000, isShared = false, ...s3Options } = options
   if (!Number.isSafeInteger(partSizeBytes) || partSizeBytes < MIN_PART_BYTES) {
-    throw configError(`the part size is ${partSizeBytes} bytes. It must be at least ${MIN_PART_BYTES}`)
+    throw configError(`the part size must be at least ${MIN_PART_BYTES} bytes, but is ${partSizeBytes}`)
   }
   if (!(timeoutMs >= 1 && timeoutMs < 2 ** 31)) throw configError(`the timeout must be 1 to ${2 ** 31 - 1} ms`)
   const limits: Limits = { partSizeBytes, timeoutMs }

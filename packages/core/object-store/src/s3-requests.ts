@@ -75,7 +75,7 @@ export class S3Requests {
         if (outcome.code === 'exists' && mayHaveBeenApplied) {
           throw new ObjectStoreError(
             'unavailable',
-            `${request.description} failed: the object exists, maybe from an earlier attempt of this call`,
+            `${request.description} failed: the object exists, possibly from an earlier attempt of this call`,
           )
         }
         if (attempt === MAX_ATTEMPTS || (!outcome.retriable && region === this.#region)) throw outcome

@@ -81,7 +81,7 @@ function encodeFramed(type: AnyMessageType, record: object, version: number): Bu
 function readFrame(value: Buffer): { key: number; version: number; reader: Reader } {
   const reader = new Reader(value)
   const frameVersion = reader.uvarint()
-  if (frameVersion !== FRAME_VERSION) throw new ProtocolError(`record frame of version ${frameVersion}`)
+  if (frameVersion !== FRAME_VERSION) throw new ProtocolError(`unsupported record frame version ${frameVersion}`)
   const key = reader.uvarint()
   const version = reader.uvarint()
   if (version > MAX_RECORD_VERSION) throw new ProtocolError(`unsupported record version ${version}`)

@@ -177,7 +177,9 @@ export class Archive {
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
     // The number may have been free only because faster runs had used it, and a prune had deleted theirs.
     if ((await this.firstNumber()) > run.number) {
-      throw new BackupError(`newer runs of ${this.url} have superseded run ${run.number}, which is already pruned`)
+      throw new BackupError(
+        `cannot commit run ${run.number} of ${this.url}: newer runs have superseded it, and it is already pruned`,
+      )
     }
     await this.put(HEAD_KEY, serializeObject({ run: run.number }))
     return true

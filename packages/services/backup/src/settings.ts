@@ -34,7 +34,7 @@ export async function restoreSettings(
   const apply = (subject: string, change: Promise<void>): Promise<void> =>
     change.catch((error: unknown) => {
       if (!(error instanceof KafkaError) || !/^INVALID_|^UNSUPPORTED_VERSION$/.test(error.code)) throw error
-      report.problems.add(`this cluster rejects ${subject}: ${error.message}`)
+      report.problems.add(`failed to restore ${subject}: ${error.message}`)
     })
   await forEachConcurrently(settings.groupConfigs, CONCURRENCY, async ({ groupId: name, configs }) => {
     for (const [key, value] of Object.entries(configs)) {

@@ -50,7 +50,7 @@ export class Tokens {
     const jwe = new CompactEncrypt(padded).setProtectedHeader({ alg: 'dir', enc: 'A256GCM' })
     const token = TOKEN_PREFIX + (await jwe.encrypt(this.#key))
     if (token.length <= MAX_TOKEN_LENGTH) return token
-    throw new GatewayError(400, `The token would have more than ${MAX_TOKEN_LENGTH} characters. Specify fewer keys`)
+    throw new GatewayError(400, `The token would exceed ${MAX_TOKEN_LENGTH} characters. Specify fewer keys`)
   }
 
   /** Throws GatewayError 401. */

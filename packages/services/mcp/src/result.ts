@@ -1,6 +1,6 @@
 /** Truncates a result to its size limit, and always reports what was omitted. */
 
-const ADVICE = 'The result was too large. Ask for less: use a filter, a lower limit, or fewer columns'
+const ADVICE = 'The result was too large. Narrow the request with a filter, a lower limit, or fewer columns'
 
 /** Halves the longest lists and strings until the JSON has at most `maxBytes`, which must be 1000 or more. */
 export function resultText(result: object, maxBytes: number): string {

@@ -59,7 +59,7 @@ it('a record that names the next key version does not hide that key', async () =
   const writer = connect()
   const id = (await write(writer, 'rotated', person, ADA)).readInt32BE(1)
   const probe = framed(id, Buffer.of(0, 0, 0, 0, 2, 0).toString('base64'))
-  await expect(read(reader, 'rotated', person, probe)).rejects.toThrow('no data key with the version 2')
+  await expect(read(reader, 'rotated', person, probe)).rejects.toThrow('version 2 of the data key')
   skip(writer, 2 * 86_400_000)
   expect(await read(reader, 'rotated', person, await write(writer, 'rotated', person, ADA))).toEqual(ADA)
 })

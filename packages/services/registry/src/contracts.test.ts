@@ -81,7 +81,7 @@ describe.each(Object.entries(SERDES))('%s', (name, serde) => {
 it.each([
   [{ type: 'WASM', onFailure: 'NONE' }, 'unsupported type WASM'],
   [{ onFailure: 'MAIL' }, 'has invalid action "MAIL"'],
-  [{ onFailure: 'DLQ' }, 'needs the param `dlq.topic`'],
+  [{ onFailure: 'DLQ' }, 'which requires the parameter `dlq.topic`'],
   [{ expr: 'message.age.isOdd()' }, 'unsupported function isOdd'],
   [{ expr: 'message.age >' }, 'is not valid CEL'],
   [{ expr: 'message.age' }, 'not a boolean'],

@@ -143,7 +143,7 @@ export class Election implements RebalanceHandler {
 
   /** The registry still serves reads. */
   failed(error: Error): void {
-    this.#context.logger.log('warn', 'the registry cannot join its group', { error: error.message })
+    this.#context.logger.log('warn', 'the registry failed to join its primary election group', { error: error.message })
   }
 
   #setPrimary(chosen: Primary | null): void {

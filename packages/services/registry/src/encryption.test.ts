@@ -97,7 +97,7 @@ it('rotates the data key, and reads old records until their key is deleted perma
   expect([await remove('?permanent=true'), await remove('')]).toEqual([404, 204])
   expect(await read(connect(), 'rotated', person, old)).toEqual(ADA)
   await remove('?permanent=true')
-  await expect(read(connect(), 'rotated', person, old)).rejects.toThrow('no data key with the version 1')
+  await expect(read(connect(), 'rotated', person, old)).rejects.toThrow('version 1 of the data key')
   expect(await read(connect(), 'rotated', person, fresh)).toEqual(ADA)
 })
 
@@ -111,9 +111,9 @@ it('sends credentials to no host that a schema names', async () => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const cases = [
     ['hcvault', `${url}/transit/keys/a`, 'http://127.0.0.1:1', 'only sent to VAULT_ADDR'],
-    ['hcvault', `${url}/transit/../sys/keys/a`, url, 'must look like'],
-    ['aws-kms', 'arn:aws:kms:s3:123456789012:key/a', url, 'must look like'],
-    ['aws-kms', 'arn:aws:kms:evil.example/:123456789012:key/a', url, 'must look like'],
+    ['hcvault', `${url}/transit/../sys/keys/a`, url, 'must have the form'],
+    ['aws-kms', 'arn:aws:kms:s3:123456789012:key/a', url, 'must have the form'],
+    ['aws-kms', 'arn:aws:kms:evil.example/:123456789012:key/a', url, 'must have the form'],
     ['hcvault', `${url}/transit/keys/a`, url, '(307)'],
   ] as const
   for (const [at, [type, id, address, reason]] of cases.entries()) {

@@ -389,7 +389,10 @@ export class Registry {
   #nextVersion(subject: string, { version }: SchemaRequest, isImport: boolean): number {
     const next = (this.catalog.versions(subject, { deleted: true }).at(-1)?.version ?? 0) + 1
     if (version === null || version === next || isImport) return version ?? next
-    throw new RegistryError(42202, `the next version of "${subject}" is ${next}, not ${version}`)
+    throw new RegistryError(
+      42202,
+      `cannot register version ${version} of subject "${subject}": the next version must be ${next}`,
+    )
   }
 
   #idFor(context: string, content: Content, { id: requested }: SchemaRequest): number {
@@ -401,7 +404,10 @@ export class Registry {
     if (requested === null) return sharedId ?? this.#state.nextId(context)
     const [other] = this.#state.contexts.get(context)?.byId.get(requested) ?? []
     if (other === undefined || other.guid === guidOf(content)) return requested
-    throw new RegistryError(42207, `the id ${requested} belongs to another schema, of "${other.subject}"`)
+    throw new RegistryError(
+      42207,
+      `cannot import id ${requested}: it belongs to another schema in subject "${other.subject}"`,
+    )
   }
 
   /**

@@ -50,10 +50,7 @@ export function authorizeEnforcement(permission: EnforcementPermission, subject:
   const topic = topicOf(subject)
   if (topic === null || permission === 'any' || (permission === 'off' && levelOf(added) === null)) return
   const what = `This changes which records the topic ${topic} accepts`
-  throw new RegistryError(
-    40301,
-    `${what}. That topic must exist, and you need the permissions DESCRIBE and ALTER_CONFIGS for it`,
-  )
+  throw new RegistryError(40301, `${what}. That topic must exist, and you need DESCRIBE and ALTER_CONFIGS on it`)
 }
 
 interface CheckedRecord {

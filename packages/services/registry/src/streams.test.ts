@@ -305,7 +305,7 @@ it('waits for a registry that is down, and then stops without skipping records',
     deserializationExceptionHandler: 'continue',
   })
   const record = { key: null, value: Buffer.from([0, 0, 0, 0, 1, 0]), timestamp: 0, headers: {} }
-  await expect(runner.process('outage', record)).rejects.toThrow('is not responding')
+  await expect(runner.process('outage', record)).rejects.toThrow(/request to the schema registry at .* failed/)
   await down.close()
 }, 90_000)
 
@@ -335,6 +335,6 @@ it.each([
       .mapValues(() => ({ lines: [{ total }] }))
       [step]({ store: 'kept' } as never)
     const piped = new TopologyTestDriver(builder.build()).createInputTopic(input).pipeInput('a', 'b')
-    await expect(piped).rejects.toThrow(`"total" is a ${type}, which would come back`)
+    await expect(piped).rejects.toThrow(`"total" is a ${type}, which would be read back`)
   }
 })

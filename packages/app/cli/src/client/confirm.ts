@@ -12,7 +12,7 @@ export async function confirm(what: string, yes: boolean | undefined): Promise<v
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
     const response = await terminal.question(`${what}. Continue? [y/N] `)
-    if (!/^y(es)?$/i.test(response.trim())) throw new CliError('nothing was changed')
+    if (!/^y(es)?$/i.test(response.trim())) throw new CliError('canceled: nothing was changed')
   } finally {
     terminal.close()
   }

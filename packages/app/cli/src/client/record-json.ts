@@ -53,9 +53,12 @@ export function recordFromJson(line: string): ProducerRecord {
     throw new CliError('each line requires a value, for example {"key":"a","value":"hello"}', { exitCode: 2 })
   }
   if (json.window !== undefined) {
-    throw new CliError('a line has a `window`. To copy windowed keys, consume them without --key-window', {
-      exitCode: 2,
-    })
+    throw new CliError(
+      'cannot produce a line that has a `window` field. To copy windowed keys, consume them without --key-window',
+      {
+        exitCode: 2,
+      },
+    )
   }
   return {
     key: fromJson(json.key ?? null),

@@ -65,7 +65,7 @@ export async function sampleTopic(
   const { scans, undecoded } = reader
   const warnings = [
     ...(signal.aborted || bytes >= MAX_SAMPLE_BYTES
-      ? [`the limit of 30 s or 64 MiB was reached after ${pluralize(records, 'record')}`]
+      ? [`sampling reached its limit of 30 s or 64 MiB after ${pluralize(records, 'record')}`]
       : []),
     ...(undecoded > 0 ? [`skipped ${pluralize(undecoded, 'value')} that could not be decoded or exceeded 1 MiB`] : []),
     ...(scans.key.isFull || scans.value.isFull

@@ -33,11 +33,11 @@ export async function readTiers(
       .admin()
       .cluster.logDirectories(brokers)
       .catch((error: Error) => {
-        note(`The local bytes are unknown: ${error.message}`)
+        note(`Cannot determine the local size: ${error.message}`)
         return undefined
       }),
   ])
-  if (!isAllowed) note('The remote bytes and the upload lag need READ on the topic __remote_log_metadata.')
+  if (!isAllowed) note('Showing the remote size and upload lag requires READ on the topic __remote_log_metadata.')
   return ({ name, id }, { partition, leader, start, end }) => {
     const replicas = directories
       ?.filter(({ brokerId }) => brokerId === leader)

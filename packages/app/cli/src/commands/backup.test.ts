@@ -149,7 +149,7 @@ it('prunes, checks the schema ids of a single topic, and exits with 10 if a rest
 
   const restoreCopy = (brokers: string) =>
     run('backup', 'restore', url, '--topic', 'orders', '--as', 'copy', '-b', brokers)
-  expect((await restoreCopy(other.bootstrapServers)).err).toContain('another schema in this cluster: 1.')
+  expect((await restoreCopy(other.bootstrapServers)).err).toContain('a different schema in this cluster: 1.')
   expect(await output('topic', 'list', '-b', other.bootstrapServers)).not.toContain('copy')
   expect(await restoreCopy(source.bootstrapServers)).toMatchObject({ code: 0 })
   expect(

@@ -58,7 +58,7 @@ async function addController(kafka: Kafka, id: number, options: Options): Promis
   const address: Address | undefined =
     options.endpoint === undefined ? existingVoter?.endpoints[0] : parseAddress(options.endpoint)
   if (address === undefined) {
-    throw new CliError(`add --endpoint HOST:PORT, the controller listener of node ${id}`, { exitCode: 2 })
+    throw new CliError(`the controller listener of node ${id} is unknown: add --endpoint HOST:PORT`, { exitCode: 2 })
   }
   if (existingVoter !== undefined) {
     print(`The voter ${id} with the directory ${existingVoter.directoryId} will be removed. It never votes again.\n`)
@@ -103,7 +103,7 @@ async function removeNode(kafka: Kafka, id: number, options: Options): Promise<v
     throw new CliError(`node ${id} not found. List nodes with \`ottla cluster info\``, { exitCode: 3 })
   }
   const isRunning = broker?.isFenced === false || !(await stopsFetching(kafka, id))
-  if (isRunning) throw new CliError(`node ${id} is running. Stop it first, so that it cannot join again`)
+  if (isRunning) throw new CliError(`cannot remove node ${id} while it is running. Stop it first, or it will rejoin`)
   if (voter !== undefined) {
     const current = await dynamicQuorum(kafka)
     showVoters(
@@ -141,7 +141,7 @@ async function requireDrained(kafka: Kafka, id: number): Promise<void> {
   const held = topics.flatMap(({ partitions }) => partitions).filter(({ replicas }) => replicas.includes(id))
   if (held.length > 0) {
     throw new CliError(
-      `broker ${id} still holds ${pluralize(held.length, 'replica')}. Run \`ottla cluster drain ${id}\` first`,
+      `cannot remove the node: broker ${id} still holds ${pluralize(held.length, 'replica')}. Run \`ottla cluster drain ${id}\` first`,
     )
   }
 }

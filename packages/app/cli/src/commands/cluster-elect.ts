@@ -24,7 +24,9 @@ async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void
   // A dead broker remains the leader of its partitions until it is fenced.
   const silent = (await checkHealth(kafka.engine, admin)).find(({ problem }) => problem === 'no response')
   if (silent !== undefined) {
-    throw new CliError(`${silent.subject} is not responding, and is not fenced yet. Try again in a few seconds`)
+    throw new CliError(
+      `cannot elect leaders: ${silent.subject} is not responding, and is not fenced yet. Try again in a few seconds`,
+    )
   }
   const offline = (await admin.topics.list({ internal: true })).flatMap(({ name: topic, partitions }) =>
     partitions.filter(({ leader }) => leader < 0).map(({ index, replicas }) => ({ topic, partition: index, replicas })),

@@ -84,7 +84,9 @@ describe('ottla cluster rebalance and drain', () => {
   it('removes drained nodes once they have stopped', async () => {
     const { cluster } = kafka.admin()
     await output('cluster', 'drain', '2', '--yes')
-    expect((await run('cluster', 'remove-node', '2', '--yes')).err).toContain('node 2 is running')
+    expect((await run('cluster', 'remove-node', '2', '--yes')).err).toContain(
+      'cannot remove node 2 while it is running',
+    )
     await server.broker(2).stop()
     for (const id of ['4', '2']) await output('cluster', 'remove-node', id, '--yes')
     await expect.poll(async () => (await cluster.describe()).brokers.map(({ id }) => id)).toEqual([1, 3])

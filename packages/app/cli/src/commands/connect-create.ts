@@ -169,7 +169,7 @@ async function waitUntilRunning(
       performance.now() - start < STALE_FAILURE_WINDOW_MS
     if (failed !== undefined && !mayBeStale) {
       throw new CliError(
-        `${name} was created, but it has failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`${connectCommandLine(options, `restart ${name}`)}\``,
+        `${name} was created, but it failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`${connectCommandLine(options, `restart ${name}`)}\``,
       )
     }
     if (statuses.length > 1 && statuses.every(({ state }) => state === 'RUNNING')) return

@@ -119,7 +119,7 @@ async function mapSequentially<T>(values: readonly T[], change: (value: T) => Pr
 function offsetResetPolicy({ offset, partition }: ConsumeOptions): 'earliest' | 'latest' {
   if (partition.length > 0 || (offset !== 'start' && offset !== 'end')) {
     throw new CliError(
-      'with --group, -o must be start or end, and -p cannot be used because the group assigns the partitions',
+      'with --group, -o must be start or end, and -p is not allowed because the group assigns the partitions',
       { exitCode: 2 },
     )
   }
@@ -138,7 +138,7 @@ function matcherOf(pattern: string | undefined): (record: ConsumerRecord) => boo
   try {
     regex = new Pattern(pattern)
   } catch (error) {
-    throw new CliError(`--grep ${pattern}: ${(error as Error).message}`, { exitCode: 2 })
+    throw new CliError(`invalid --grep pattern ${pattern}: ${(error as Error).message}`, { exitCode: 2 })
   }
   return ({ key, value }) => regex.isFoundIn(value?.toString() ?? '') || regex.isFoundIn(key?.toString() ?? '')
 }

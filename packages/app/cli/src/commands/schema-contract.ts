@@ -29,7 +29,7 @@ export function addContract(command: Command): void {
     command.command('keys').description('creates missing data keys, and rotates expired ones').argument('<subject>'),
   ).action(async (subject: string, options: RegistryOption) => {
     if (!(await createDataKeys(await registryOf(options), subject))) {
-      throw new CliError(`${subject} has no encryption rule`)
+      throw new CliError(`cannot create data keys: ${subject} has no encryption rule`)
     }
     print(`${subject} has its data keys\n`)
   })

@@ -133,7 +133,7 @@ describe('ottla produce', () => {
   it('does not write strings into a topic with a schema whose registry is unknown', async () => {
     await using kafka = new Kafka({ brokers, registry })
     await kafka.producer().send(topic('guarded', { value: avro('"int"') }), { value: 1 })
-    expect((await runWith('1', 'produce', 'guarded', '-r', 'http://127.0.0.1:1')).err).toContain('is not responding')
+    expect((await runWith('1', 'produce', 'guarded', '-r', 'http://127.0.0.1:1')).err).toMatch(/registry at .* failed/)
     vi.stubEnv('OTTLA_REGISTRY', undefined)
     const { err } = await runWith('1', 'produce', 'guarded')
     vi.stubEnv('OTTLA_REGISTRY', registry)

@@ -155,7 +155,7 @@ function addWriteCommands(command: Command): void {
 async function versionBefore(registry: RegistryClient, { subject, version }: StoredVersion): Promise<string> {
   const all = await registry.request('numbers', 'GET', `/subjects/${encodeURIComponent(subject)}/versions`)
   const before = all.filter((candidate) => candidate < version).at(-1)
-  if (before === undefined) throw new CliError(`${subject} has only version ${version}`)
+  if (before === undefined) throw new CliError(`nothing to compare: ${subject} has only version ${version}`)
   return String(before)
 }
 

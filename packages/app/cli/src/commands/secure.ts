@@ -52,7 +52,7 @@ async function init(hosts: readonly string[], options: InitOptions): Promise<voi
   const { user } = options
   const nodes = planNodes(hosts.length === 0 ? ['localhost'] : hosts)
   if (!/^[\w.@-]+$/.test(user)) {
-    throw new CliError(`--user ${user}: use letters, digits and . _ - @`, { exitCode: 2 })
+    throw new CliError(`invalid --user ${user}: use letters, digits and . _ - @`, { exitCode: 2 })
   }
   const dir = resolve(options.dir)
   await makeNewDir(dir)

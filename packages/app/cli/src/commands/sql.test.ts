@@ -102,7 +102,9 @@ it('runs a script from a file, and names the statement that fails', async () => 
 
 it('deletes only topics that a query created', async () => {
   expect((await run('sql', 'drop table web-orders delete topic')).err).toContain('add --yes to confirm')
-  expect((await run('sql', '--yes', 'drop table web-orders')).err).toContain('web-orders was not created by a query')
+  expect((await run('sql', '--yes', 'drop table web-orders')).err).toContain(
+    'cannot drop web-orders: it was not created by a query',
+  )
 })
 
 it('leaves a persistent query on the server, but never on that of another cluster', async () => {

@@ -186,7 +186,7 @@ async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): 
     run: async (script, interrupted, ask) => {
       const statements = parseScript(script, variables)
       const loss = options.yes === true ? null : describeDataLoss(statements)
-      if (loss !== null && !(await ask(loss))) return note('nothing was changed')
+      if (loss !== null && !(await ask(loss))) return note('canceled: nothing was changed')
       problems = 0
       const running = withTopicSuggestions(kafka, () => runEach(session, statements, options, interrupted))
       // On interrupt, a query stops and draws its last frame. A wait for persistent queries is abandoned.
@@ -293,7 +293,7 @@ function maskNotes(): (topic: string, mask: Mask) => void {
     if (noted.has(topic)) return
     noted.add(topic)
     const names = fields.length === 0 ? '' : ` (${escapeControls(fields.join(', '))})`
-    note(`The query sees only masks in the tagged fields of ${topic}${names}. For their values, add --unmask`)
+    note(`The tagged fields of ${topic}${names} are masked in this query. To see their values, add --unmask`)
   }
 }
 

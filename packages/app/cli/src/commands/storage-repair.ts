@@ -142,7 +142,9 @@ async function planRecovery(
 export async function storageResetMetadata(options: StorageRepairOptions): Promise<void> {
   const config = await readConfig(options.config)
   if (!hasOtherControllers(config, hostname())) {
-    throw new CliError('this node is the only controller, so there is no other copy of the metadata')
+    throw new CliError(
+      'cannot reset the metadata: this node is the only controller, so there is no other copy of the metadata',
+    )
   }
   await whileLocked(config, async (disk) => {
     const dir = `${config.metadataLogDir}/${METADATA_LOG_DIR}`
@@ -151,7 +153,7 @@ and does not vote until then. Metadata that only this node has is lost, and part
 Continue only if the other controllers have a leader, and it knows your topics and their configs.
 If this node stopped after a quorum recovery, its metadata is newer than theirs, and you should recover from it instead.
 ${IMPORT_ADVICE}.\n`)
-    if (!(await confirmChange(`node ${config.nodeId} will give up its copy of the metadata`, options))) return
+    if (!(await confirmChange(`node ${config.nodeId} will discard its copy of the metadata`, options))) return
     note(`The files are in ${await setAside(disk, new NodeClock(), dir)}. Start the node.`)
   })
 }

@@ -106,7 +106,7 @@ async function refuseWhileActive(kafka: Kafka, applicationId: string): Promise<v
   const hosts = new Set(succeeded[0]?.members.map(({ host }) => host))
   if (hosts.size === 0) return
   throw new CliError(
-    `${applicationId} has active members on ${[...hosts].join(', ')}. Stop them, or wait for the session timeout of a killed instance`,
+    `cannot reset ${applicationId}: it has active members on ${[...hosts].join(', ')}. Stop them, or wait for the session timeout of a killed instance`,
   )
 }
 

@@ -36,7 +36,7 @@ it('creates a user, replaces the password for every mechanism, and deletes the u
   const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(terminal as never)
   const typed = await run('user', 'set-password', 'billing', '--password-stdin', ...admin)
   stdin.mockRestore()
-  expect(typed.err).toContain('would display the password')
+  expect(typed.err).toContain('cannot read the password from a terminal')
   expect(await exitCodes(generated)).toEqual([0, 0])
   expect(await output('user', 'ls', ...admin)).toContain('billing  SCRAM-SHA-256,SCRAM-SHA-512')
 

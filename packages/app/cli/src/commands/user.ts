@@ -114,7 +114,10 @@ async function choosePassword({ generate, passwordStdin }: PasswordOptions): Pro
     throw new CliError('a password is required: add --generate or --password-stdin', { exitCode: 2 })
   }
   if (process.stdin.isTTY) {
-    throw new CliError('the terminal would display the password. Supply it through a pipe or a file', { exitCode: 2 })
+    throw new CliError(
+      'cannot read the password from a terminal, which would display it. Supply it through a pipe or a file',
+      { exitCode: 2 },
+    )
   }
   const password = (await text(process.stdin)).replace(/\r?\n$/, '')
   if (!/^[^\r\n]+$/.test(password)) {

@@ -34,7 +34,7 @@ export class Volumes {
   defaultLogDir(): string {
     const formatted = this.#defaults.filter(isFormatted)
     if (formatted.length > 1) {
-      throw new CliError(`${formatted.join(' and ')} each contain Kafka data: choose with KAFKA_LOG_DIRS`)
+      throw new CliError(`${formatted.join(' and ')} each contain Kafka data: select one with KAFKA_LOG_DIRS`)
     }
     return (
       formatted[0] ??

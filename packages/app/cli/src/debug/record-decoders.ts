@@ -101,7 +101,7 @@ function metadataText(value: Buffer | null): string {
   if (value === null) throw new ProtocolError('no value')
   const at: ByteCursor = { position: 0 }
   const frame = readUnsignedVarint(value, at, value.length)
-  if (frame !== 1) throw new ProtocolError(`record frame of version ${frame}`)
+  if (frame !== 1) throw new ProtocolError(`unsupported record frame version ${frame}`)
   const key = readUnsignedVarint(value, at, value.length)
   const version = readUnsignedVarint(value, at, value.length)
   const name = metadataRecordTypesByKey.get(key)

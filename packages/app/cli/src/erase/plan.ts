@@ -76,14 +76,14 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
   const { clusterId, brokers } = await kafka.admin().cluster.describe()
   const { scope } = await registry.request('clusterIds', 'GET', '/v1/metadata/id')
   if (scope.clusters['kafka-cluster'] !== clusterId) {
-    throw new CliError('the registry belongs to another cluster. Specify both --brokers and --registry')
+    throw new CliError('cannot erase: the registry belongs to another cluster. Specify both --brokers and --registry')
   }
   const { topicStates } = await new Mirrors(kafka).stored()
   const mirrored = [...topicStates].filter(([, mark]) => mark.writableTopicId === undefined)
   const sources = new Map(mirrored.map(([topic, { from }]) => [topic, from]))
   if (sources.has(PERSON_KEY_TOPIC)) {
     throw new CliError(
-      `this cluster's encryption keys are mirrored. Run the erasure on the source cluster, ${sources.get(PERSON_KEY_TOPIC)}`,
+      `cannot erase: this cluster's encryption keys are mirrored. Run the erasure on the source cluster, ${sources.get(PERSON_KEY_TOPIC)}`,
     )
   }
   const configs = await Promise.all(brokers.map(({ id }) => configsOf(kafka, 'broker', String(id))))

@@ -21,7 +21,7 @@ export const consoleProducer: Tool = {
     const topic = options.required('topic')
     const reader = options.value('line-reader')
     if (reader !== undefined && !reader.endsWith('.LineMessageReader')) {
-      throw new CliError(`--line-reader ${reader}: Java classes cannot be used here`)
+      throw new CliError(`--line-reader ${reader}: Java classes are not supported`)
     }
     const read = lineReader(options.pairs('property', 'reader-property'))
     const settings = options.pairs('producer-property', 'command-property')

@@ -28,7 +28,7 @@ export async function recordPrinter(
 ): Promise<(record: ConsumerRecord) => Buffer> {
   const formatter = options.value('formatter')
   if (formatter !== undefined && !formatter.endsWith('.DefaultMessageFormatter')) {
-    throw new CliError(`--formatter ${formatter}: Java classes cannot be used here`)
+    throw new CliError(`--formatter ${formatter}: Java classes are not supported`)
   }
   const properties = options.pairs('property', 'formatter-property')
   const isOn = (name: string, fallback = 'false'): boolean =>
@@ -70,7 +70,7 @@ function deserializer(className: string | undefined): Decode {
   const decode = DESERIALIZERS[className?.split('.').at(-1) ?? 'ByteArrayDeserializer']
   if (decode !== undefined) return decode
   throw new CliError(
-    `the deserializer ${className} cannot be used here. Use one of: ${Object.keys(DESERIALIZERS).join(', ')}`,
+    `the deserializer ${className} is not supported. Use one of: ${Object.keys(DESERIALIZERS).join(', ')}`,
   )
 }
 

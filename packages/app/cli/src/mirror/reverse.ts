@@ -90,7 +90,7 @@ async function beginAndSave(
   try {
     if (JSON.stringify(await begin()) !== JSON.stringify(plan.extra)) {
       const next = `Its topics are read-only now, and nothing was removed. Run \`ottla mirror reverse ${name}\` again`
-      throw new CliError(`the old source has received more records in the meantime. ${next}`)
+      throw new CliError(`the old source has received more records since the reversal was planned. ${next}`)
     }
   } catch (error) {
     // The empty file would block the next attempt.

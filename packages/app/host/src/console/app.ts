@@ -25,9 +25,9 @@ export function nodeConsoleApp({ clock, logger, login, node, serve }: Options): 
     if (status < 500) return respond(status, 'text/plain', `${error.message}\n`)
     // A browser cancels its requests when the user opens another page.
     if (!env.outgoing.destroyed) {
-      logger.log('error', 'console: a request has failed', { path: req.path, error: error.message })
+      logger.log('error', 'console: a request failed', { path: req.path, error: error.message })
     }
-    return respond(status, 'text/plain', 'the request has failed; the log of the broker says why\n')
+    return respond(status, 'text/plain', 'the request failed; see the broker log for details\n')
   }
   app.onError(onError)
   app.use(async (_, next) => (node() === null ? startingResponse() : (login?.unavailable() ?? (await next()))))

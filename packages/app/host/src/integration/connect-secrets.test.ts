@@ -82,7 +82,9 @@ it('S55: Connect responses redact passwords, and a redacted value can be sent ba
   await untilAsked('/second Bearer canary')
 
   await expect(ask('PUT', '/connectors/copy/config', { ...shown, name: 'copy' })).rejects.toThrow('Provide the actual')
-  await expect(ask('PUT', '/connectors/web/config', shown)).rejects.toThrow('http.url has [hidden]')
+  await expect(ask('PUT', '/connectors/web/config', shown)).rejects.toThrow(
+    'http.url contains the placeholder [hidden]',
+  )
 }, 60_000)
 
 it('S55: a password stays hidden when the class of its connector changes', async () => {
@@ -170,9 +172,11 @@ it('S43 S51: a config provider reads only the files that the worker allows', asy
     await expect(resolve(`file:${secrets}/${file}:password`)).rejects.toThrow('is not in `allowed.paths`')
     await expect(resolve(`dir:${secrets}:${file}`)).rejects.toThrow('is not in `allowed.paths`')
   }
-  await expect(resolve(`file:${secrets}/shop:password`, {})).rejects.toThrow('need config.providers.file.param.allowed')
+  await expect(resolve(`file:${secrets}/shop:password`, {})).rejects.toThrow(
+    'must set config.providers.file.param.allowed',
+  )
   // An empty item of the list must not allow the working directory.
   const withComma = { 'config.providers.dir.param.allowed.paths': `${secrets},` }
   await expect(resolve('dir:.:package.json', withComma)).rejects.toThrow('is not in `allowed.paths`')
-  await expect(resolve('env:PATH')).rejects.toThrow('need config.providers.env.param.allowlist.pattern')
+  await expect(resolve('env:PATH')).rejects.toThrow('must set config.providers.env.param.allowlist.pattern')
 })

@@ -193,7 +193,7 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   // The error of a decoder may quote the record.
   await producer.send('avro', { value: framed(1, EMAIL) })
   const damaged = await run('sql', 'select * from avro', '-e', ...alice)
-  expect(damaged.err).toContain('the details need --unmask')
+  expect(damaged.err).toContain('the details require --unmask')
 
   // A redrive copies the bytes, and not the masks.
   for (const resource of ['topic', 'transactional-id'] as const) {

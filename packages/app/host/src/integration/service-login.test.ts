@@ -86,7 +86,7 @@ it('the users of the cluster log in to its registries, and ACLs say what they ma
     await using client = new Kafka({ ...options, registry: { ...registry, tls } })
     return await client.producer().send(typedTopic('orders', { value: avro('"long"') }), { value: 1 })
   }
-  await expect(write({})).rejects.toThrow(/is not responding \(\w*(CERT|SIGNATURE)/)
+  await expect(write({})).rejects.toThrow(/failed: \w*(CERT|SIGNATURE)/)
   await kafka.admin().topics.create({ name: 'orders', partitions: 1 })
   await write({ ca })
 })

@@ -46,7 +46,7 @@ it('the console', async () => {
 it('the login', async () => {
   await expectRefusals(`http://127.0.0.1:${(await startBroker()).http!.port}`, [
     ['POST /api/session', '{"name":"a","password":null}', 400, '`password` must be a string'],
-    ['POST /api/session', '{', 400, 'send JSON'],
+    ['POST /api/session', '{', 400, 'must be JSON'],
     ['POST /api/session', JSON.stringify('x'.repeat(10_000)), 400, 'exceeds 10000 bytes'],
   ])
 })

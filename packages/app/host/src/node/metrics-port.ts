@@ -53,7 +53,11 @@ function watchToken({ tokenFile, clock, logger }: MetricsPortOptions): () => str
     try {
       token = readToken(tokenFile)
     } catch (error) {
-      if (token !== undefined) logger.log('error', 'the metrics port rejects all scrapes', { error: errorText(error) })
+      if (token !== undefined) {
+        logger.log('error', 'cannot read the token file: the metrics port rejects all scrapes', {
+          error: errorText(error),
+        })
+      }
       token = undefined
     }
     return token

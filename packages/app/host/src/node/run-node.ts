@@ -284,7 +284,7 @@ async function openHttp(
   const reservedPorts = new Set(config.listeners.map((listener) => listener.port))
   const onKafkaClient = (port: number): void => {
     const right = kafkaPort(config, startedNode())
-    logger.log('warn', `a Kafka client connected to port ${port}, which serves HTTP; Kafka clients need port ${right}`)
+    logger.log('warn', `a Kafka client connected to port ${port}, which serves HTTP; the Kafka port is ${right}`)
   }
   try {
     // Without a login, the console is only for this machine.

@@ -24,7 +24,7 @@ export const shims: Readonly<Record<string, unknown>> = {
 export function nodeModule(module: string): object {
   const missing = (name: string) =>
     function (): never {
-      throw new Error(`the playground has no ${name} of ${module}`)
+      throw new Error(`${name} from ${module} is not available in the playground`)
     }
   // The bundler copies the own properties of a module, and keeps its prototype.
   const all = new Proxy(

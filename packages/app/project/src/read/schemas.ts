@@ -58,7 +58,7 @@ export async function schemasOf(
       name: reference.key,
       to:
         all.get(reference.string()) ??
-        reference.fail(`declare the subject ${reference.string()} above the schemas that refer to it`),
+        reference.fail(`the subject ${reference.string()} must be declared above the schemas that refer to it`),
     }))
     const schema = source.attempt(() => formats[schemaType]!.parse(text, namedSchemas(references)))
     all.set(subject, {

@@ -19,7 +19,8 @@ const epochsRise: Checker = {
       ({ op }) => op.group,
     )
     const texts = [...memberRegressions, ...groupRegressions].map(
-      ({ observation: { op, value }, floor }) => `${op.memberId} of ${op.group} gets epoch ${value} after ${floor}`,
+      ({ observation: { op, value }, floor }) =>
+        `the epoch of ${op.memberId} in ${op.group} went back to ${value} from ${floor}`,
     )
     return [...new Set(texts), ...lateCommits(history)]
   },
@@ -38,7 +39,7 @@ function lateCommits(history: History): string[] {
     const last = others.at(-1)
     if (last === undefined || last.memberId === memberId) return []
     return [
-      `${memberId} of ${group} may commit for ${keyOf(topicPartition)}, although ${last.memberId} has got it since`,
+      `${memberId} of ${group} was allowed to commit for ${keyOf(topicPartition)} after it was reassigned to ${last.memberId}`,
     ]
   })
 }
@@ -55,7 +56,10 @@ const oneOwnerAtATime: Checker = {
             (next) =>
               !(next.epoch < hold.epoch && arrivedExpired(history, next) && history.excuses.allow('late-assignment')),
           )
-          .map(({ memberId }) => `${memberId} gets ${hold.partition} of ${hold.group} while ${hold.memberId} has it`),
+          .map(
+            ({ memberId }) =>
+              `${memberId} was assigned ${hold.partition} of ${hold.group} while ${hold.memberId} still owned it`,
+          ),
       ),
     ),
 }
@@ -86,7 +90,7 @@ const removalIsJustified: Checker = {
               history.excuses.allow('moved-coordinator')
             ),
         )
-        .map(({ group, memberId, error }) => `${memberId} of ${group} got ${error}, although it was never silent`),
+        .map(({ group, memberId, error }) => `${memberId} of ${group} received ${error}, despite sending heartbeats`),
     ),
 }
 

@@ -8,6 +8,6 @@ export const groupsStabilize: Checker = {
       .of('settled')
       .filter(({ outcome }) => outcome !== 'ok')
       .map(
-        ({ group, missing }) => `${group} does not come to rest; nobody owns ${missing.join(' ') || 'anything alone'}`,
+        ({ group, missing }) => `${group} did not stabilize; no member owns ${missing.join(' ') || 'anything alone'}`,
       ),
 }

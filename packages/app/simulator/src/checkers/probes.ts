@@ -48,7 +48,7 @@ const offsetsWaitForCommit = checker('G10', (op, all) => {
       written.number > number &&
       all.some((end) => end.step === 'commit' && end.number === written.number && end.outcome === 'ok'),
   )
-  return newer === undefined ? null : `${subject} calls the offset ${number} stable, but ${newer.number} is on its way`
+  return newer === undefined ? null : `${subject} reports offset ${number} as stable, but ${newer.number} is pending`
 })
 
 const deletedGroupsStayDeleted = checker('G11', (op, all) => {

@@ -58,7 +58,7 @@ const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, 
   )
   return redelivery === undefined
     ? []
-    : [`${redelivery.op.client} gets ${record} again, which ${first.client} has finished`]
+    : [`${redelivery.op.client} received ${record} again after ${first.client} had finished it`]
 })
 
 const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, finalAcknowledgements }, record) =>
@@ -74,7 +74,7 @@ const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, f
     )
     // Another broker has its own locks.
     if (other === undefined || other.op.broker !== op.broker) return []
-    return [`${op.client} may ${verdict} ${record}, although ${other.op.client} has got it since`]
+    return [`${op.client} was allowed to ${verdict} ${record} after ${other.op.client} had acquired it`]
   }),
 )
 
@@ -90,7 +90,7 @@ const isAllDone: Checker = {
     history.of('work').flatMap((work) => {
       const delivered = new Set(history.of('deliver').flatMap(({ deliveries }) => deliveries.map(({ value }) => value)))
       return [
-        ...unfinished(history, work).map((value) => `nobody could finish record ${value}`),
+        ...unfinished(history, work).map((value) => `no member could finish record ${value}`),
         ...[...delivered]
           .filter((value) => !work.attempted.has(value))
           .map((value) => `nobody has sent record ${value}`),

@@ -23,7 +23,7 @@ const endsAsDecided = checker('T2', (transactions, ledger) =>
     const { partitions, commits, outcome } = transaction
     const visible = visiblePartitions(transaction, ledger)
     const name = transactionName(transaction)
-    if (!commits && visible.length > 0) return [`${ledger.client} reads ${name}, which nobody has committed`]
+    if (!commits && visible.length > 0) return [`${ledger.client} read ${name}, which was never committed`]
     const isLost = commits && outcome === 'ok' && visible.length < partitions.length && ledger.stuck.length === 0
     return isLost ? [`${ledger.client} does not read ${name}, which was committed`] : []
   }),
@@ -81,7 +81,7 @@ const movesOnce: Checker = {
       return [
         ...missing.map((record) => `record ${record} was not moved`),
         ...doubled.map((record) => `record ${record} was moved twice`),
-        ...invented.map((record) => `record ${record} was moved, but nobody sent it`),
+        ...invented.map((record) => `record ${record} was moved, but was never sent`),
       ]
     }),
 }

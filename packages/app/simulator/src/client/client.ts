@@ -112,7 +112,7 @@ export class Client {
   versionFor(peer: PeerConnection, type: MessageType<unknown>, minVersion: number): number {
     const highest = peer.versionFor(type)
     if (highest === null || highest < minVersion) {
-      throw new ProtocolError(`no version of ${type.name} at or above ${minVersion}`)
+      throw new ProtocolError(`the broker supports no version of ${type.name} at or above ${minVersion}`)
     }
     return this.random.chance(0.5) ? highest : minVersion + this.random.below(highest - minVersion + 1)
   }

@@ -97,7 +97,7 @@ export class Producer {
       )
       if (rest.length > 0 && !isDeleting() && clock.monotonic() > deadline) {
         throw new Unreachable(
-          `${topicPartition.topic}-${topicPartition.partition} accepts no batch of ${this.#client.name}`,
+          `timed out waiting for ${topicPartition.topic}-${topicPartition.partition} to accept a batch from ${this.#client.name}`,
         )
       }
       if (givenUp || (rest.length > 0 && isDeleting())) {

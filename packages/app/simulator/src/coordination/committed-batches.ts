@@ -63,7 +63,7 @@ export class CommittedBatches {
     for (let end = this.endOf(log); end < log.highWatermark; ) {
       const key = `${name} ${log.epochForOffset(end)} ${end}`
       const batch = this.#appended.get(key)
-      this.#rules.must('committed-is-appended', batch !== undefined, () => `${name} has another batch at ${end}`)
+      this.#rules.must('committed-is-appended', batch !== undefined, () => `${name} has a different batch at ${end}`)
       if (batch === undefined) return
       this.#appended.delete(key)
       end = batch.endOffset

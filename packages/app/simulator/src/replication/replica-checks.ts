@@ -222,7 +222,7 @@ export class ReplicaChecks {
         const first = this.#batches.get(batchKey) ?? bytes
         this.#batches.set(batchKey, first)
         const isSame = first.equals(bytes)
-        const text = (): string => `${name}-${partition} has other records at ${baseOffset} on broker ${node.id}`
+        const text = (): string => `${name}-${partition} has different records at ${baseOffset} on broker ${node.id}`
         this.#rules.must('I4', isSame, text)
       }
     }

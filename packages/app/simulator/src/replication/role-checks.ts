@@ -127,7 +127,7 @@ export class RoleChecks {
       }
       if (committed.matches(log, end - 1)) return
       const last = this.#gapsOf(replica).lastCopied(end - 1)
-      const text = (): string => `${nameOf(partition)} shows another record at ${last} on broker ${node.id}`
+      const text = (): string => `${nameOf(partition)} returns a different record at ${last} on broker ${node.id}`
       if (committed.matches(log, last)) this.#excuses.use('compacted-offset')
       else this.#rules.must('I10', false, text)
       return
@@ -173,7 +173,7 @@ export class RoleChecks {
     if (copy.leaderEpoch !== leaderEpoch || endOffset <= Math.max(copy.log.logStartOffset, log!.logStartOffset)) return
     const last = endOffset - 1
     const isSame = copy.log.endOffset >= endOffset && copy.log.epochForOffset(last) === log!.epochForOffset(last)
-    this.#rules.must('I11', isSame, () => `${nameOf(leading)} has another record at ${last} on broker ${id}`)
+    this.#rules.must('I11', isSame, () => `${nameOf(leading)} has a different record at ${last} on broker ${id}`)
   }
 
   #checkMinIsr(partition: Partition): void {

@@ -49,7 +49,7 @@ async function fetchOffset(
     await client.pause(200)
   }
   throw new NoProgressError(
-    `${partition.topic}-${partition.partition} does not return its ${target} offset: ${op!.error}`,
+    `failed to fetch the ${target} offset of ${partition.topic}-${partition.partition}: ${op!.error}`,
   )
 }
 
@@ -64,7 +64,9 @@ export async function readCommitted(
     if ((await offsets.committed(partition, group)).outcome === 'ok') return
     await client.pause(200)
   }
-  throw new NoProgressError(`group ${group} does not return its offset for ${partition.topic}-${partition.partition}`)
+  throw new NoProgressError(
+    `failed to fetch the committed offset of group ${group} for ${partition.topic}-${partition.partition}`,
+  )
 }
 
 async function readPartition(

@@ -136,7 +136,7 @@ export class Transactions implements ExtraLoad {
     const committed = this.#commit(transaction, isLate ? random.float() * MAX_COMMIT_DELAY_MS : 0)
     if (!isLate) return await committed
     void committed.catch(() => {})
-    throw new Error('the commit is late')
+    throw new Error('simulated pause before the commit')
   }
 
   async #commit(transaction: Transaction, afterMs: number): Promise<void> {

@@ -136,7 +136,9 @@ export class Cuts implements TestNetwork {
       throw new RangeError('this cluster has one node. Start it with `brokers: 3` to cut the network between nodes')
     }
     if (clients === 2 || (clients === 1 && given.includes('controller')) || (left === right && left !== 'nodes')) {
-      throw new RangeError(`there is no traffic between ${JSON.stringify(left)} and ${JSON.stringify(right)}`)
+      throw new RangeError(
+        `cannot cut the network between ${JSON.stringify(left)} and ${JSON.stringify(right)}: they never connect to each other`,
+      )
     }
   }
 }

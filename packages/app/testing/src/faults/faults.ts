@@ -111,7 +111,7 @@ export class RequestFaults implements Faults {
       throw new RangeError(`unknown API "${api}". Use a name such as Produce, Fetch or OffsetCommit`)
     }
     assertOptions('a fault', options, OPTIONS)
-    if (!(times >= 1)) throw new RangeError(`times: ${times}. Use a number of at least 1`)
+    if (!(times >= 1)) throw new RangeError(`\`times\` must be at least 1, but is ${times}`)
     checkBroker(broker, this.#brokers)
     const topic = typeof options.topic === 'object' ? options.topic.name : options.topic
     const filters = Object.entries({ ...options, topic }).filter(([, value]) => value !== undefined)

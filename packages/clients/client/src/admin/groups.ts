@@ -184,7 +184,7 @@ export class Groups {
         },
       })
       if (results[0]?.errorCode !== ErrorCode.NON_EMPTY_GROUP) return groupId
-      const text = `the group "${groupId}" has active members. Stop its consumers first`
+      const text = `cannot delete group "${groupId}": it has active members. Stop its consumers first`
       throw brokerError(ErrorCode.NON_EMPTY_GROUP, text, { request: 'DeleteGroups' })
     })
   }

@@ -373,7 +373,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       throw new KafkaError('INVALID_ARGUMENT', '`maxBatchRecords` only applies to `eachBatch`')
     }
     if (options.eachBatch !== undefined && this.#feed.retry !== null) {
-      throw new KafkaError('INVALID_ARGUMENT', '`retry` only works with single records: use `eachRecord`')
+      throw new KafkaError('INVALID_ARGUMENT', '`retry` is not supported with `eachBatch`: use `eachRecord`')
     }
     this.#readers++
     try {

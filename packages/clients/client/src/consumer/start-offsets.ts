@@ -87,7 +87,7 @@ function timestampOf({ start, topic, partition }: AssignedPartition, settings: F
   if (position === 'latest') return LATEST
   if (typeof position === 'object') return BigInt(position.timestamp)
   const message =
-    `topic "${topic}" partition ${partition}: there is no committed offset, or its record is deleted, and \`autoOffsetReset\` ` +
+    `topic "${topic}" partition ${partition}: there is no committed offset, or it is out of range, and \`autoOffsetReset\` ` +
     'is `none`. Seek to an offset, or set `autoOffsetReset` to `earliest` or `latest`.'
   throw new KafkaError('OFFSET_OUT_OF_RANGE', message, { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, topic, partition })
 }

@@ -89,7 +89,7 @@ async function post(options: ClientCredentialsOptions): Promise<{ status: number
 }
 
 function requestError(endpoint: string, { code, reason }: HttpClientError): Error {
-  if (code === 'INVALID_REQUEST') return permanentTokenError(`${endpoint} cannot be used: ${reason}.`)
+  if (code === 'INVALID_REQUEST') return permanentTokenError(`the request to ${endpoint} failed: ${reason}.`)
   if (code === 'TLS_FAILED') {
     const advice = 'If it uses a private certificate authority, add that to the trusted certificates.'
     return permanentTokenError(`the TLS handshake with ${endpoint} failed (${reason}). ${advice}`)

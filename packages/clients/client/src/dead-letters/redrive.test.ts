@@ -219,6 +219,6 @@ it.each([999, 1000])('uses a ledger only if a failover would recognize it (%i fo
   )
   const redrive = kafka.admin().deadLetters.redrive(topic)
   if (count === 999) expect(await redrive).toMatchObject({ redriven: 1 })
-  else await expect(redrive).rejects.toThrow('no redrive has written')
+  else await expect(redrive).rejects.toThrow('is not a valid redrive entry')
   expect(await isLedger(kafka.engine, ledger)).toBe(count === 999)
 })

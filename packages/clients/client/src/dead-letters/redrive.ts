@@ -57,10 +57,10 @@ export async function redrive(
   options: RedriveOptions & { readonly source: LetterSource; readonly call: AdminCallOptions },
 ): Promise<RedriveResult> {
   const { toOriginal, perSecond = Infinity, dryRun = false, call } = options
-  if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be more than 0')
+  if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be greater than 0')
   // Tools suggest the topic from the headers, and any writer of the dead letter topic can forge those.
   if (toOriginal !== undefined && isControlTopic(toOriginal, await fetchControlResources(engine))) {
-    const message = `"${toOriginal}" is a control topic, so dead letters that name it as their origin may be forged`
+    const message = `cannot redrive: "${toOriginal}" is a control topic, so dead letters that name it as their origin may be forged`
     throw new KafkaError('INVALID_ARGUMENT', message, { topic: toOriginal })
   }
   const logRanges = await new Offsets(engine).ranges(topic, call)

@@ -394,7 +394,9 @@ export class Engine {
       const error = toKafkaError(thrown, { request: 'broker discovery' })
       if (!hasFallback) this.#discoveryError = error
       if (!hasFallback || !isOutage(error)) throw error
-      this.world.logger.log('warn', 'using the previous broker addresses', { reason: error.message })
+      this.world.logger.log('warn', 'broker discovery failed; using the previous addresses', {
+        reason: error.message,
+      })
     }
   }
 

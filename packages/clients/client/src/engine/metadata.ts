@@ -228,7 +228,7 @@ export function topicInfo(topic: MetadataResponseTopic, old: TopicInfo | null = 
   if (!hasConsecutivePartitions(topic)) {
     throw new KafkaError(
       'CORRUPT_MESSAGE',
-      `the broker lists partitions of ${topic.name} that are not numbered consecutively from 0`,
+      `invalid metadata: the broker lists partitions of ${topic.name} that are not numbered consecutively from 0`,
     )
   }
   // Without ids, fewer partitions may also mean that the topic was recreated.

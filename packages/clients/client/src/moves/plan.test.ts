@@ -108,7 +108,7 @@ describe('planDrain', () => {
 
   it('fails if too few brokers remain', () => {
     expect(() => planDrain(brokers(1, 2), [place([1, 2], 0)], 1)).toThrow(
-      't-0 has 2 replicas, and no other broker can take over the replica on broker 1. Add a broker first',
+      'cannot plan the reassignment: t-0 has 2 replicas, and no other broker can take over the replica on broker 1. Add a broker first',
     )
   })
 })

@@ -103,7 +103,7 @@ class Plan {
       const { topic, partition, target } = entry
       throw new KafkaError(
         'INVALID_ARGUMENT',
-        `${topic}-${partition} has ${target.length} ${target.length === 1 ? 'replica' : 'replicas'}, and no other broker can take over the replica on broker ${from}. Add a broker first`,
+        `cannot plan the reassignment: ${topic}-${partition} has ${target.length} ${target.length === 1 ? 'replica' : 'replicas'}, and no other broker can take over the replica on broker ${from}. Add a broker first`,
       )
     }
     const racks = ({ id }: BrokerLoad): number => this.#rackCount([...others, id])

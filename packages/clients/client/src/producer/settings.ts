@@ -12,7 +12,7 @@ export function settingsOf(options: ProducerOptions): ProducerSettings {
     )
   }
   const { transactionalId = null } = options
-  if (transactionalId !== null && !idempotent) throw invalid('transactions need an idempotent producer.')
+  if (transactionalId !== null && !idempotent) throw invalid('transactions require an idempotent producer.')
   return {
     acks: acks === 'all' ? -1 : acks,
     idempotent,

@@ -26,7 +26,7 @@ export async function registryOptionsOf(
   const url = properties.take('url')
   if (url === undefined) return undefined
   if (!splitUrls(url).every((server) => /^https?:\/\//i.test(server) && URL.canParse(server))) {
-    throw invalid('the schema registry address must be a URL like http://localhost:8081')
+    throw invalid('the schema registry address must be a URL such as http://localhost:8081')
   }
   const tls = await tlsOf(properties)
   const basic = basicAuthentication(properties, sasl)

@@ -35,7 +35,7 @@ async function usableIdentity(given: TlsOptions, isTrusted: boolean): Promise<Tl
   if ((given.pfx ?? given.key) === undefined) return given
   const reject = (problem: string): never => {
     const advice = `check ssl.keystore.password and ssl.key.password. ${LEGACY_PKCS12}`
-    throw invalid(`the client certificate cannot be used (${problem}): ${advice}`)
+    throw invalid(`cannot load the client certificate (${problem}): ${advice}`)
   }
   const identity = isTrusted ? given : await loadUntrustedKey(given).catch((error: Error) => reject(error.message))
   const problem = keyMaterialProblem(identity)

@@ -56,7 +56,7 @@ async function nextCommitted(
     const fetched = await committedAt(engine, range, options)
     if (fetched !== from) return fetched
   } while (deadline.leftMs > 0)
-  const message = `the record ${partition}:${from} of "${topic}" is still not committed. A transaction may be open`
+  const message = `timed out waiting for record ${partition}:${from} of "${topic}" to be committed. A transaction may be open`
   throw new KafkaError('REQUEST_TIMED_OUT', message, { topic, partition })
 }
 

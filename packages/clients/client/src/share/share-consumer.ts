@@ -134,7 +134,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
    * call.
    */
   run(handler: ShareRunOptions<R> | ShareRunOptions<R>['eachRecord']): Promise<void> {
-    if (this.#running !== null) throw new KafkaError('INVALID_ARGUMENT', '`run` was already called')
+    if (this.#running !== null) throw new KafkaError('INVALID_ARGUMENT', '`run` was already called on this consumer')
     const options = typeof handler === 'function' ? { eachRecord: handler } : handler
     checkOptions('`run`', options, SHARE_RUN_OPTIONS)
     this.#running = this.#run(options)

@@ -46,7 +46,9 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     schemas = true,
     acls = false,
   } = await new Mirrors(currentKafka).describe(name)
-  if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
+  if (state !== 'stopped') {
+    throw invalid(`cannot reverse the mirror "${name}": it is ${state}. Promote it first, or fail over`)
+  }
   const [stored, currentCluster, oldCluster] = await Promise.all([
     new Mirrors(currentKafka).stored(),
     current.cluster.describe(),
@@ -69,7 +71,9 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
   for (const { name: topic, id, partitions } of found.succeeded) {
     const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.topicStates.get(topic)!
     if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {
-      throw invalid(`the old source has recreated topic ${topic} or added partitions to it. Delete the topic there`)
+      throw invalid(
+        `cannot reverse the mirror: the old source has recreated topic ${topic} or added partitions to it. Delete the topic there`,
+      )
     }
     topicStates.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
   }

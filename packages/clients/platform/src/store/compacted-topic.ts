@@ -38,6 +38,6 @@ export async function checkCompacted(kafka: Kafka, topic: string): Promise<void>
   if (described!.entries[0]!.value === 'compact') return
   throw new KafkaError(
     'INVALID_CONFIG',
-    `Kafka would delete old records of ${topic}, because it is not compacted. Run: ottla topic config ${topic} --set cleanup.policy=compact`,
+    `topic ${topic} is not compacted, so retention would delete its state. Run: ottla topic config ${topic} --set cleanup.policy=compact`,
   )
 }

@@ -53,7 +53,7 @@ export const resolveBranch: (writer: Avro, reader: Avro & { readonly kind: 'unio
       sameKind.find((branch) => isNamed(branch) && isNamed(writer) && branch.name === writer.name) ??
       sameKind[0] ??
       fitting[0]
-    if (best === undefined) throw new TypeError(`the reader does not accept the type ${writer.kind}`)
+    if (best === undefined) throw new TypeError(`the reader schema does not accept the type ${writer.kind}`)
     return best
   },
 )

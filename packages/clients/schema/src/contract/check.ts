@@ -30,7 +30,7 @@ export function checkEncryptable(rule: Rule, field: Field): void {
     throw new RuleError(
       'INVALID_RULE',
       rule.name,
-      `needs a nullable field to support erasure. Allow null for ${fullName}`,
+      `requires a nullable field to support erasure. Allow null for ${fullName}`,
     )
   }
 }

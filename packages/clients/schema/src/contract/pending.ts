@@ -24,7 +24,7 @@ export function whenReady<T>(work: () => T | Promise<T>, attempts = 1): T | Prom
     if (!(error instanceof Pending)) throw error
     const again = (): T | Promise<T> => {
       if (attempts >= MAX_ATTEMPTS) {
-        throw new SchemaError('TOO_COMPLEX', `the record needs more than ${MAX_ATTEMPTS} keys`)
+        throw new SchemaError('TOO_COMPLEX', `the record exceeds the limit of ${MAX_ATTEMPTS} encryption keys`)
       }
       return whenReady(work, attempts + 1)
     }

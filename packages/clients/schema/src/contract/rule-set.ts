@@ -163,7 +163,7 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
     refuse(`has unsupported type ${type}. Supported types in ${group}: ${RULE_TYPES_BY_GROUP[group].join(', ')}`)
   }
   if (isEncryption({ type }) ? kind !== 'TRANSFORM' : expr.trim() === '') {
-    refuse(isEncryption({ type }) ? 'must have the kind TRANSFORM' : 'needs an `expr`')
+    refuse(isEncryption({ type }) ? 'must have the kind TRANSFORM' : 'requires an `expr`')
   }
   const action = (text: string, fallback: Action): Action => {
     const parts = text.split(',').map((part) => part.trim())
@@ -172,7 +172,7 @@ function parseRule(given: Readonly<Record<string, unknown>>, group: Group, mode:
       refuse(`has invalid action "${text}". Specify one of ${ACTIONS.join(', ')} for each mode`)
     }
     if (chosen === 'DLQ' && params['dlq.topic'] === undefined) {
-      refuse('has the action DLQ, so it needs the param `dlq.topic`')
+      refuse('has the action DLQ, which requires the parameter `dlq.topic`')
     }
     return chosen as Action
   }

@@ -18,7 +18,7 @@ function rejectRuleBypass(subject: string, writerSchema: KnownSchema, latest: Kn
   if (bypass === null) return
   throw new SchemaError(
     'RULE_FAILED',
-    `the record was not written, because its schema ${bypass} in the latest version of ${subject}. Write with that version`,
+    `the record was not written: unlike the latest version of ${subject}, its schema ${bypass}. Write with that version`,
   )
 }
 
@@ -27,7 +27,10 @@ export async function schemaForWriter(client: RegistryClient, subject: string, i
   const known = await client.byId(id, subject)
   rejectRuleBypass(subject, known, await client.latestContract(subject))
   if (writeRuleNames(known).length === 0 || (await client.isVersionOf(subject, known))) return known
-  throw new SchemaError('FOREIGN_SCHEMA', `the schema ${id} has rules, but is not a version of the subject ${subject}`)
+  throw new SchemaError(
+    'FOREIGN_SCHEMA',
+    `cannot write the record: the schema ${id} has rules, but is not a version of the subject ${subject}`,
+  )
 }
 
 /** Without `autoRegister`, the schema must already be registered under the subject. Rejects with SchemaError. */

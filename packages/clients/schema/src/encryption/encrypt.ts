@@ -132,7 +132,10 @@ export function mayBeCiphertext(value: unknown, { algorithm, expiryDays, personF
 /** null if the key of the person is erased. */
 function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, location: string): Buffer | null {
   const throwInvalidCiphertext = (): never => {
-    throw new SchemaError('ENCRYPTION_FAILED', `${location} was not encrypted with a key of the subject ${subject}`)
+    throw new SchemaError(
+      'ENCRYPTION_FAILED',
+      `cannot decrypt ${location}: it was not encrypted with a key of the subject ${subject}`,
+    )
   }
   if (settings.personField !== undefined) {
     if (bytes.length < KEY_ID_END || bytes[0] !== MAGIC_KEY_ID) throwInvalidCiphertext()
@@ -143,7 +146,7 @@ function unseal(bytes: Buffer, { settings, keys, subject }: EncryptionContext, l
     if (plain === null && found.isOpaque === true) {
       throw new SchemaError(
         'ENCRYPTION_FAILED',
-        `the person key of ${location} was not wrapped with the data key of ${subject}. If that data key was replaced, recover the original from a backup, or give up the old fields with: ottla erase ID --keys-only`,
+        `cannot decrypt ${location}: its per-person key was not encrypted with the data key of ${subject}. If that data key was replaced, recover the original from a backup, or discard the old fields with: ottla erase ID --keys-only`,
       )
     }
     return plain ?? throwInvalidCiphertext()

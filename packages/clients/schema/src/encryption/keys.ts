@@ -116,7 +116,7 @@ export class Keys {
       await this.#confirmMiss(settings)
       throw new MissingKeyError(
         'ENCRYPTION_FAILED',
-        `the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`,
+        `version ${version} of the data key for subject ${subject} and KEK ${settings.kekName} does not exist`,
       )
     }
     return this.#deks.get(JSON.stringify([settings, subject, version]), load, () => Infinity)
@@ -230,13 +230,15 @@ export async function resolveKek(
     kek = (await nullOnStatus(409, client.request('kek', 'POST', '/dek-registry/v1/keks', body))) ?? (await find())
   }
   if (kek === null) {
-    const advice = createIfMissing ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''
+    const advice = createIfMissing
+      ? '. Set encrypt.kms.type and encrypt.kms.key.id in the rule, or undelete the KEK'
+      : ''
     throw new SchemaError('ENCRYPTION_FAILED', `the registry has no KEK ${name}${advice}`)
   }
   if (kek.kmsType !== (kmsType ?? kek.kmsType) || kek.kmsKeyId !== (kmsKeyId ?? kek.kmsKeyId)) {
     throw new SchemaError(
       'ENCRYPTION_FAILED',
-      `the KEK ${name} is ${kek.kmsKeyId} in ${kek.kmsType}, but the rule names another key. Give it another encrypt.kek.name`,
+      `the KEK ${name} is ${kek.kmsKeyId} in ${kek.kmsType}, but the rule names another key. Use a different encrypt.kek.name`,
     )
   }
   return kek

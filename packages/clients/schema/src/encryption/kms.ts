@@ -41,7 +41,10 @@ function localKms(env: Environment): Kms {
     async unwrap(wrapped) {
       const plain = decrypt(key, wrapped)
       if (plain === null) {
-        throw new SchemaError('ENCRYPTION_FAILED', 'the data key was encrypted with a different LOCAL_SECRET')
+        throw new SchemaError(
+          'ENCRYPTION_FAILED',
+          'cannot decrypt the data key: it was encrypted with a different LOCAL_SECRET',
+        )
       }
       return plain
     },
@@ -52,14 +55,14 @@ function localKms(env: Environment): Kms {
 function vaultKms(keyId: string, env: Environment): Kms {
   const [, origin = '', mount, name] = /^(https?:\/\/[^/]+)\/((?:[\w-]+\/)+)keys\/(\w[\w.-]*)$/.exec(keyId) ?? []
   if (!URL.canParse(origin)) {
-    throw new SchemaError('ENCRYPTION_FAILED', 'a Vault key id must look like https://HOST:8200/transit/keys/NAME')
+    throw new SchemaError('ENCRYPTION_FAILED', 'a Vault key id must have the form https://HOST:8200/transit/keys/NAME')
   }
   const address = requireEnv(env, 'VAULT_ADDR')
   const trustedOrigin = URL.canParse(address) ? new URL(address).origin : address
   if (new URL(origin).origin !== trustedOrigin) {
     throw new SchemaError(
       'ENCRYPTION_FAILED',
-      `the key is in the Vault at ${new URL(origin).origin}, but the token is only sent to VAULT_ADDR, which is ${trustedOrigin}`,
+      `refusing to contact the Vault at ${new URL(origin).origin}: the token is only sent to VAULT_ADDR, which is ${trustedOrigin}`,
     )
   }
   const { VAULT_NAMESPACE: namespace } = env
@@ -85,7 +88,7 @@ const KEY_ARN = /^arn:(aws|aws-us-gov|aws-cn):kms:([a-z]{2}(?:-[a-z]+){1,2}-\d):
 function awsKms(arn: string, env: Environment): Kms {
   const [, partition, region] = KEY_ARN.exec(arn) ?? []
   if (region === undefined) {
-    throw new SchemaError('ENCRYPTION_FAILED', 'an AWS KMS key id must look like arn:aws:kms:REGION:ACCOUNT:key/ID')
+    throw new SchemaError('ENCRYPTION_FAILED', 'an AWS KMS key id must have the form arn:aws:kms:REGION:ACCOUNT:key/ID')
   }
   const url =
     env['AWS_ENDPOINT_URL_KMS'] ||
@@ -128,7 +131,7 @@ async function post<T>(
 ): Promise<T> {
   const where = `${kms} at ${new URL(request.url).origin}`
   const response = await http.send({ ...request, method: 'POST' }).catch(({ reason }: HttpClientError) => {
-    throw new SchemaError('ENCRYPTION_FAILED', `${where} is not responding (${reason})`, null, true)
+    throw new SchemaError('ENCRYPTION_FAILED', `the request to ${where} failed (${reason})`, null, true)
   })
   const { status, text } = response
   if (status !== 200) {

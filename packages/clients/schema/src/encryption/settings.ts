@@ -38,7 +38,7 @@ export function parseSettings({ name, type, params }: Rule): Settings {
     'encrypt.dek.expiry.days': days = '0',
     'encrypt.kms.type': kmsType,
   } = params
-  if (!/^\d{1,6}$/.test(days)) refuse('needs a whole number of days in encrypt.dek.expiry.days')
+  if (!/^\d{1,6}$/.test(days)) refuse('requires a whole number of days in encrypt.dek.expiry.days')
   if (kmsType !== undefined && !KMS_TYPES.some((type) => type === kmsType)) {
     refuse(`uses unsupported KMS type ${kmsType}. Supported types: ${KMS_TYPES.join(', ')}`)
   }

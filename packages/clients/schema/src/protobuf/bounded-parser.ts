@@ -149,7 +149,7 @@ function* statementsOf(text: string): Generator<string[]> {
       tokens.next()
       tokens.next()
     } else if (token.length > MAX_NAME_LENGTH) {
-      throw new SchemaError('TOO_COMPLEX', `the schema has a name of more than ${MAX_NAME_LENGTH} characters`)
+      throw new SchemaError('TOO_COMPLEX', `a name in the schema exceeds ${MAX_NAME_LENGTH} characters`)
     }
     spend(TOKEN_WORK)
     if (token === '{' && (optionDepth > 0 || statement.at(-1) === '=')) optionDepth++

@@ -236,10 +236,10 @@ it.each<[Type, unknown, RegExp]>([
   [
     'AVRO',
     record('A', { blob: { type: 'fixed', name: 'F', size: 1e9 } }),
-    /^the field blob makes the value too large$/,
+    /^the field blob exceeds the size limit for a generated value$/,
   ],
-  ['AVRO', doubled(40), /^the field a\.a\..* makes the value too large$/],
-  ['PROTOBUF', 'message A { required A next = 1; }', /^the field next\.next.* needs more than 60 levels$/],
+  ['AVRO', doubled(40), /^the field a\.a\..* exceeds the size limit for a generated value$/],
+  ['PROTOBUF', 'message A { required A next = 1; }', /^the field next\.next.* needs more than 60 levels of nesting$/],
   ['PROTOBUF', 'enum A { B = 0; }', /the schema has none$/],
   [
     'JSON',
@@ -248,8 +248,12 @@ it.each<[Type, unknown, RegExp]>([
   ],
   ['JSON', object({ code: { type: 'string', pattern: '^a{5}$', maxLength: 2 } }), /^the field code .*does not match/],
   ['JSON', object({ n: { type: 'integer', minimum: 2, maximum: 1 } }), /^the field n .*violates m..imum/],
-  ['JSON', object({ all: { type: 'array', minItems: 1e9 } }), /^the field all\[\d+\] makes the value too large$/],
-  ['JSON', object({ next: { $ref: '#' } }), /^the field next\.next.* needs more than 60 levels$/],
+  [
+    'JSON',
+    object({ all: { type: 'array', minItems: 1e9 } }),
+    /^the field all\[\d+\] exceeds the size limit for a generated value$/,
+  ],
+  ['JSON', object({ next: { $ref: '#' } }), /^the field next\.next.* needs more than 60 levels of nesting$/],
 ])('names the field if it finds no value: %s %#', (type, schema, message) => {
   expect(() => valuesOf(type, schema)).toThrow(message)
 })
@@ -274,5 +278,5 @@ it.each<[string, Type, unknown]>([
   ['name', 'PROTOBUF', `${usingB} message B { required int32 ${LONGEST_NAME} = 1; }`],
   ['symbol', 'PROTOBUF', `${usingB} enum B { ${LONGEST_NAME} = 0; }`],
 ])('rejects a value that repeats a long %s of its schema: %s', { tags: 'long' }, (_, type, schema) => {
-  expect(() => valuesOf(type, schema, [], 1)).toThrow(/makes the value too large$/)
+  expect(() => valuesOf(type, schema, [], 1)).toThrow(/exceeds the size limit for a generated value$/)
 })

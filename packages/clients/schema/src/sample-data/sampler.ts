@@ -67,14 +67,16 @@ export class Sampler {
   /** Charges one node, plus its size in bytes, to the budget. Throws SampleDataError if a hard limit is exceeded. */
   count(position: Position, bytes = 0): void {
     this.#nodeCount += 1 + Math.floor(bytes / BYTES_PER_NODE)
-    if (position.depth > MAX_DEPTH) throw new SampleDataError(position, `needs more than ${MAX_DEPTH} levels`)
-    if (this.isExhausted) throw new SampleDataError(position, 'makes the value too large')
+    if (position.depth > MAX_DEPTH) {
+      throw new SampleDataError(position, `needs more than ${MAX_DEPTH} levels of nesting`)
+    }
+    if (this.isExhausted) throw new SampleDataError(position, 'exceeds the size limit for a generated value')
   }
 
   /** Charges for a constant copied from the schema. Throws SampleDataError if the value grows too large. */
   copy<T>(position: Position, part: T): T {
     this.#copiedCharacters += JSON.stringify(part, null, 2).length
-    if (this.isExhausted) throw new SampleDataError(position, 'makes the value too large')
+    if (this.isExhausted) throw new SampleDataError(position, 'exceeds the size limit for a generated value')
     return part
   }
 

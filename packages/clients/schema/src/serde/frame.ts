@@ -57,7 +57,7 @@ export function header({ guid }: Registered, indexes: readonly number[] | null):
   if (guid === undefined) {
     throw new SchemaError(
       'REGISTRY_FAILED',
-      'the schema registry assigns no GUIDs. Write the schema id in the payload instead of a header',
+      'the schema registry does not support GUIDs. Write the schema id in the payload instead of a header',
     )
   }
   const out = new ByteWriter()

@@ -191,7 +191,7 @@ export class RegistryClient {
       }
       throw new SchemaError(
         'REGISTRY_FAILED',
-        `the schema registry at ${url} is not responding (${error instanceof HttpClientError ? error.reason : String(error)})`,
+        `the request to the schema registry at ${url} failed: ${error instanceof HttpClientError ? error.reason : String(error)}`,
         null,
         true,
       )

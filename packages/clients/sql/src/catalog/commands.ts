@@ -105,7 +105,7 @@ async function refuseChangedJoinMode(
   const otherMode = mode === 'current' ? 'temporal' : 'current'
   if (hasState[otherMode] && !hasState[mode]) {
     throw new SqlError(
-      `this query has stored the state of a ${otherMode} join. To continue it: set 'ottla.table.join' = '${otherMode}'. To start over: drop ${sink.kind} ${sink.name}`,
+      `cannot change the join mode: this query has stored the state of a ${otherMode} join. To continue it: set 'ottla.table.join' = '${otherMode}'. To start over: drop ${sink.kind} ${sink.name}`,
     )
   }
 }
@@ -198,7 +198,9 @@ async function dropCommand(
   const other = [...catalog.sources.values()].find(
     (candidate) => candidate !== source && candidate.topic === source?.topic,
   )
-  if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} uses the same topic. Drop it first`)
+  if (deletesTopic && other !== undefined) {
+    throw new SqlError(`cannot delete the topic: ${other.name} uses the same topic. Drop it first`)
+  }
   return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
 }
 
@@ -271,7 +273,7 @@ async function planInsert(
     const formatColumns = (all: typeof actual): string =>
       all.map(({ name, type, role }) => `${name} ${typeText(type)}${role === 'key' ? ' KEY' : ''}`).join(', ')
     throw new SqlError(
-      `the query has the columns ${formatColumns(actual)}, but ${sink.name} has ${formatColumns(expected)}`,
+      `column mismatch: the query has the columns ${formatColumns(actual)}, but ${sink.name} has ${formatColumns(expected)}`,
     )
   }
   // The application id does not reveal this duplicate if a source or the sink has been replaced since.
@@ -299,7 +301,7 @@ export async function requireWritable(
   if (sink === undefined) {
     throw new SqlError(`stream or table ${declaredName(name)} does not exist. Declare it with CREATE STREAM`)
   }
-  if (sink.isReadOnly) throw new SqlError(`${sink.name} is read-only`)
+  if (sink.isReadOnly) throw new SqlError(`cannot write to ${sink.name}: it is read-only`)
   await refuseControlTopic(sink.topic, environment)
   return sink
 }

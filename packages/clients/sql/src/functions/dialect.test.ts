@@ -154,7 +154,7 @@ it.each([
   ["parse_date('2026-02-30', 'yyyy-MM-dd')", 'does not match the pattern'],
   ["format_timestamp(at, 'Q' + 'Q')", 'contains the unsupported token QQ'],
   ['2147483647 + n', 'which is not a valid INTEGER'],
-  ["lpad(note, 1000000000, 'x')", 'would have more than'],
+  ["lpad(note, 1000000000, 'x')", 'would exceed'],
   ['from_unixtime(rate / 0)', 'Infinity'],
   ['generate_series(1, 2000000000)', 'must reach its end'],
   ["regexp_extract('(?=a)', note)", 'is null for a row'],

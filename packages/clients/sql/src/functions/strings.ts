@@ -97,7 +97,7 @@ export const stringFunctions: Functions = {
 }
 
 export function checkLength(length: number): void {
-  if (length > MAX_STRING_LENGTH) throw new SqlError(`the string would have more than ${MAX_STRING_LENGTH} characters`)
+  if (length > MAX_STRING_LENGTH) throw new SqlError(`the string would exceed ${MAX_STRING_LENGTH} characters`)
 }
 
 /** Omits nulls. */

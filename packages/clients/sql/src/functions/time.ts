@@ -33,7 +33,7 @@ export class Time {
 
   /** Throws SqlError if the time is beyond the year 275760. */
   get date(): Date {
-    if (Math.abs(this.ms) > MAX_DATE_MS) throw new SqlError(`the time ${this.toString()} has no date`)
+    if (Math.abs(this.ms) > MAX_DATE_MS) throw new SqlError(`the time ${this.toString()} is out of range for a date`)
     return new Date(this.ms)
   }
 

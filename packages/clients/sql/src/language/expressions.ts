@@ -300,7 +300,7 @@ function parseColumn(cursor: Cursor): ColumnExpression {
   const { at, type, text } = cursor.take()
   const path: [string, ...string[]] = [text]
   while (cursor.accept('.')) path.push(cursor.name('a field', 'customer.address.city'))
-  if (path.length > MAX_PATH_LENGTH) throw new SqlError(`a name has more than ${MAX_PATH_LENGTH} parts`, at)
+  if (path.length > MAX_PATH_LENGTH) throw new SqlError(`a qualified name exceeds ${MAX_PATH_LENGTH} parts`, at)
   return { type: 'column', path, isQuoted: type === 'name', at, text: cursor.query.slice(at, cursor.end) }
 }
 

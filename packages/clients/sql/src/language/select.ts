@@ -187,7 +187,7 @@ function parseJoins(cursor: Cursor): Join[] {
       (side) => cursor.accept(side, 'outer', 'join') || cursor.accept(side, 'join'),
     )
     if (outer === undefined && !cursor.accept('inner', 'join') && !cursor.accept('join')) return joins
-    if (joins.length === MAX_JOINS) throw new SqlError(`the query has more than ${MAX_JOINS} joins`, cursor.next.at)
+    if (joins.length === MAX_JOINS) throw new SqlError(`a query can have at most ${MAX_JOINS} joins`, cursor.next.at)
     const joined = parseSource(cursor)
     const within = cursor.accept('within') ? parseWithin(cursor) : null
     cursor.expect('on', JOIN_EXAMPLE)

@@ -228,7 +228,7 @@ function parseInsert(cursor: Cursor): StatementBody {
 /** Parses a list and its closing bracket. */
 function inBrackets<T>(cursor: Cursor, example: string, read: (cursor: Cursor) => T): T[] {
   const all = cursor.list(read)
-  if (all.length > MAX_COLUMNS) throw new SqlError(`this list has more than ${MAX_COLUMNS} entries`, cursor.next.at)
+  if (all.length > MAX_COLUMNS) throw new SqlError(`a list can have at most ${MAX_COLUMNS} entries`, cursor.next.at)
   cursor.expect(')', example)
   return all
 }

@@ -36,7 +36,7 @@ it.each([
 
 it('limits the copies of a match', async () => {
   const query = "select regexp_replace(s, '.+', lpad('', 20000, '$0')) from notes"
-  await expect(ask(query, { notes })).rejects.toThrow('would have more than')
+  await expect(ask(query, { notes })).rejects.toThrow('would exceed')
 })
 
 it.each([

@@ -47,7 +47,9 @@ it('writes results to a topic, and continues later', async () => {
   )
   await valuesAfter('drop table sales delete topic', null)
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual(['ids', 'orders'])
-  await expect(valuesAfter('drop table orders delete topic', null)).rejects.toThrow('orders was not created by a query')
+  await expect(valuesAfter('drop table orders delete topic', null)).rejects.toThrow(
+    'cannot drop orders: it was not created by a query',
+  )
 }, 60_000)
 
 it('writes records that fit to a stream', async () => {

@@ -14,5 +14,5 @@ it('hides damaged records of a tagged schema, even in a topic without tags', asy
   expect(await read('0000000001043132')).toEqual({ pin: MASKED })
   // These eight bytes could also be a long.
   expect(await read('0000000001083132')).toBe(MASKED)
-  await expect(read('000000000108313233')).rejects.toThrow('the details need --unmask')
+  await expect(read('000000000108313233')).rejects.toThrow('the details require --unmask')
 })

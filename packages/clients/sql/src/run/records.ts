@@ -38,7 +38,7 @@ export interface MaskLookup {
 
 type KeyOrValue = 'key' | 'value'
 
-const UNMASK_HINT = 'It has tagged fields, so the details need --unmask'
+const UNMASK_HINT = 'It has tagged fields, so the details require --unmask'
 
 export interface ReaderOptions {
   /** Tells the topic's own schemas from those that only a record names. */
@@ -111,7 +111,8 @@ export class RecordReader {
     if (masks === null || !(await this.isMasked(topic, bytes, headers, 'key'))) return
     const payload = detectSchema(bytes, headers[headerName('key')])
     const { isNeeded } = await this.#ownMask(masks, { topic, part: 'key', headers, format }, payload)
-    const message = 'the key has tagged fields, and its window is a part of it. To read it, add --unmask'
+    const message =
+      'cannot read the window: the key has tagged fields, and its window is a part of it. To read it, add --unmask'
     throw isNeeded ? new SqlError(message) : new BadRecord(message)
   }
 

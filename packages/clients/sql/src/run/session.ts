@@ -138,7 +138,7 @@ export class Session {
     }
     if (ifExists) return null
     throw new SqlError(
-      `${name.text} was not created by a query. To delete a topic, run \`ottla topic delete ${name.text}\``,
+      `cannot drop ${name.text}: it was not created by a query. To delete a topic, run \`ottla topic delete ${name.text}\``,
     )
   }
 }

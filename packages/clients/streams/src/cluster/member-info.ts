@@ -172,7 +172,7 @@ function readVersion(reader: Reader): number {
   if (version < VERSION) {
     throw new StreamsError(
       'INCOMPATIBLE_GROUP',
-      'a member of the group uses Kafka Streams 3.1 or earlier: stop it, or update it first',
+      'cannot assign tasks: a member of the group uses Kafka Streams 3.1 or earlier: stop it, or update it first',
     )
   }
   reader.int32()

@@ -155,7 +155,7 @@ export class SavedState {
     if (active.some(({ tables }) => [...tables.values()].some((table) => superseded.includes(table)))) {
       throw new StreamsError(
         'STATE_CONFLICT',
-        'another application has written to this state directory: choose another `stateDir` or `applicationId`',
+        'cannot save the state: another application has written to this state directory: choose another `stateDir` or `applicationId`',
       )
     }
   }

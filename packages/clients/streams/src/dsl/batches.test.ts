@@ -52,7 +52,7 @@ it('aborts a call after its deadline, and continues', async () => {
   )
   expect(await run(topology, 'hangs h2', { processingExceptionHandler: 'continue' })).toEqual(['h2'])
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, false])
-  await expect(run(topology, 'hangs')).rejects.toThrow('took more than 5 ms')
+  await expect(run(topology, 'hangs')).rejects.toThrow('timed out after 5 ms')
 })
 
 it('refuses wrong limits and a wrong number of results', async () => {

@@ -140,7 +140,7 @@ class Batcher {
       timer = (clock ?? realTime).schedule(timeoutMs, () => {
         const error = new StreamsError(
           'TIMED_OUT',
-          `the call for ${batch.length} records took more than ${timeoutMs} ms (timeoutMs)`,
+          `the call for ${batch.length} records timed out after ${timeoutMs} ms (timeoutMs)`,
         )
         reject(error)
         timeout.abort(error)

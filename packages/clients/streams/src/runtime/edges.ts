@@ -34,7 +34,7 @@ export function reader(
     if (Number.isSafeInteger(time)) return { ...record, timestamp: time }
     throw new StreamsError(
       'INVALID_USAGE',
-      `\`timestampExtractor\` returned ${time}: it must return an integer of ms since 1970`,
+      `\`timestampExtractor\` returned ${time}: it must return an integer in epoch milliseconds`,
     )
   }
   return (input, origin) => {

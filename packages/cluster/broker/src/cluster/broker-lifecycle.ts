@@ -219,7 +219,7 @@ export class BrokerLifecycle {
   /** Throws RegistrationError after the deadline. */
   #checkCanWait(deadline: number): boolean {
     if (this.#options.broker.clock.monotonic() < deadline) return !this.#closed
-    throw new RegistrationError('the controller has not unfenced this broker')
+    throw new RegistrationError('timed out waiting for the controller to unfence this broker')
   }
 
   async #controlledShutdown(): Promise<void> {

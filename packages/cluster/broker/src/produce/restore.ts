@@ -64,7 +64,7 @@ function appendTo(partition: Partition, records: Buffer, requiredEnd: number): R
   if (endOffset < requiredEnd) {
     return [
       ErrorCode.OFFSET_OUT_OF_RANGE,
-      `The log ends at ${endOffset}, before ${requiredEnd}. Run the restore again.`,
+      `Cannot restore the batch: the log ends at ${endOffset}, before ${requiredEnd}. Run the restore again.`,
     ]
   }
   let first = 0
@@ -77,7 +77,10 @@ function appendTo(partition: Partition, records: Buffer, requiredEnd: number): R
   }
   if (first === records.length) return null
   if (batchBaseOffset(records, first) < endOffset) {
-    return [ErrorCode.OFFSET_OUT_OF_RANGE, `The log ends at ${endOffset}, in the middle of a backed-up batch.`]
+    return [
+      ErrorCode.OFFSET_OUT_OF_RANGE,
+      `Cannot restore the batch: the log ends at ${endOffset}, in the middle of a backed-up batch.`,
+    ]
   }
   // Copy the records, because the request buffer is reused.
   const result = partition.leaderRole!.appendMirrored(Buffer.from(records.subarray(first)))

@@ -65,7 +65,7 @@ export class ReplicaRepairs {
     const fields = { partition: `${replica.topic}-${replica.index}` }
     if (health === 'lost') {
       const problem = replica.log?.damage ?? 'the disk is full'
-      logger.log('warn', 'taking a failed replica offline; it will leave the ISR and give up leadership', {
+      logger.log('warn', 'taking a failed replica offline; it will leave the ISR and resign leadership', {
         ...fields,
         problem,
       })

@@ -80,7 +80,7 @@ export class SlowDisks {
     await settledWithin(clock, PEER_TIMEOUT_MS, Promise.all(others.map((peer) => this.#compareWith(peer, thresholdMs))))
     const count = [...replicas.all()].filter((replica) => this.isDemoted(replica)).length
     if (count > this.#demotedCount) {
-      logger.log('warn', 'replicas on a slow disk are giving up leadership and leaving the ISR', { demoted: count })
+      logger.log('warn', 'replicas on a slow disk are resigning leadership and leaving the ISR', { demoted: count })
     } else if (count < this.#demotedCount) {
       logger.log('info', 'demoted replicas may rejoin the ISR', { stillDemoted: count })
     }

@@ -115,7 +115,7 @@ export class LogWriter implements SegmentWriter {
   flush(): Promise<void> {
     const { offsets, state, problem, partitionLabel } = this.#log
     if (offsets.recoveryPoint >= offsets.endOffset) return Promise.resolve()
-    if (state !== 'online') return Promise.reject(problem ?? new Error(`${partitionLabel} is ${state}`))
+    if (state !== 'online') return Promise.reject(problem ?? new Error(`the log of ${partitionLabel} is ${state}`))
     const flushed = this.#flusher.request(offsets.endOffset)
     this.schedule()
     return flushed
@@ -136,7 +136,7 @@ export class LogWriter implements SegmentWriter {
   inBackground(work: Job): Promise<void> {
     const workIfReadable = async (): Promise<void> => {
       const { readable, partitionLabel, state } = this.#log
-      if (!readable) throw new Error(`${partitionLabel} is ${state}`)
+      if (!readable) throw new Error(`the log of ${partitionLabel} is ${state}`)
       await work()
     }
     return this.#submit(workIfReadable, (job) => this.#backgroundJobs.push(job))

@@ -539,7 +539,7 @@ export class LogManager {
         const other = owners.get(name)
         if (other !== undefined) {
           throw new DuplicateLogError(
-            `${name} is in ${other.path} and in ${dir.path}, and no move explains which one is current. Compare their records, and move the copy that you do not need out of the log directories`,
+            `duplicate partition: ${name} is in ${other.path} and in ${dir.path}, and the current copy cannot be determined. Compare their records, and move the copy that you do not need out of the log directories`,
           )
         }
         owners.set(name, dir)

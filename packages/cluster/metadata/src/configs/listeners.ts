@@ -91,7 +91,7 @@ export function parseBootstrapServers(entries: readonly string[]): HostPort[] {
   return entries.map((entry) => {
     const address = hostPort(entry.trim())
     if (address === null) {
-      throw ConfigError.invalid('controller.quorum.bootstrap.servers', entry, 'write host:port')
+      throw ConfigError.invalid('controller.quorum.bootstrap.servers', entry, 'expected host:port')
     }
     return address
   })

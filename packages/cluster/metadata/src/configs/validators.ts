@@ -16,7 +16,7 @@ export function validatorOf(valid: string): ConfigValidator {
   }
   const choices = /^(\(case insensitive\) )?\[([^\]]*)\]$/.exec(valid)
   if (choices !== null) return nonNull(oneOf(choices[2]!.split(', '), choices[1] !== undefined), String)
-  throw new Error(`there is no validator for "${valid}"`)
+  throw new Error(`unknown config validator "${valid}"`)
 }
 
 const acceptAny: ConfigValidator = () => {}

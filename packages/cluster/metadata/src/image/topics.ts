@@ -369,7 +369,7 @@ export class TopicsDelta {
     let delta = this.changedTopics.get(id)
     if (delta === undefined) {
       const image = this.deletedTopicIds.has(id) ? undefined : this.image.topicById(id)
-      if (image === undefined) throw new Error(`a record changes topic ${id}, which does not exist`)
+      if (image === undefined) throw new Error(`a metadata record changes topic ${id}, which does not exist`)
       delta = new TopicDelta(image)
       this.changedTopics.set(id, delta)
     }

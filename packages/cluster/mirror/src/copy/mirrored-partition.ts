@@ -126,7 +126,9 @@ export class MirroredPartition {
     if (offset === undefined || offset >= this.log.endOffset || !this.#shouldCopy || this.#isTruncating) return
     if (offset < this.log.logStartOffset) {
       this.failed(
-        new DivergenceError(`all records of this partition were written after the switchover at offset ${offset}`),
+        new DivergenceError(
+          `cannot truncate: all records of this partition were written after the switchover at offset ${offset}`,
+        ),
       )
       return
     }

@@ -129,7 +129,9 @@ export class PartitionCopy {
     while (at < records.length && batchNextOffset(records, at) <= log.endOffset) at += nextBatch(records, at)
     if (at === records.length) return
     if (batchBaseOffset(records, at) < log.endOffset) {
-      throw new DivergenceError(`the mirror ends at offset ${log.endOffset}, in the middle of a source batch`)
+      throw new DivergenceError(
+        `cannot append: the mirror ends at offset ${log.endOffset}, in the middle of a source batch`,
+      )
     }
     const result = partition.leaderRole!.appendMirrored(records.subarray(at))
     if (typeof result === 'number') throw new Error(`failed to append to the mirror topic: ${errorInfo(result).text}`)

@@ -25,7 +25,7 @@ const MAX_MATCHES = 50_000
 /** The list of copied ACLs must fit into one record of the status topic. */
 const MAX_REPORT_BYTES = 768 * 1024
 const TOO_MANY_ACLS =
-  'the mirrored topics and groups need too many literal ACLs. Create prefixed ACLs in this cluster, and turn off --acls'
+  'the mirrored topics and groups require too many literal ACLs. Create prefixed ACLs in this cluster, and turn off --acls'
 
 export class AclSync {
   /** The ACLs that this mirror has created, by `aclKey`. */

@@ -19,7 +19,7 @@ export async function fetchLatestEpoch(
     if (body.errorCode !== ErrorCode.NONE) throw new Error(errorInfo(body.errorCode).name)
     const epoch =
       onlyFetchPartition(body.responses, ({ partitionIndex }) => partitionIndex)?.currentLeader.leaderEpoch ?? -1
-    if (epoch < 0) throw new Error('the response has no epoch')
+    if (epoch < 0) throw new Error('the Fetch response has no leader epoch')
     return epoch
   } finally {
     channels.close()

@@ -184,7 +184,7 @@ it('reports a partition that was replaced by one of a deleted topic', async () =
 it('reports a loss if the operator keeps the older of two copies of a partition', async () => {
   const { cluster, restorePartition, losses } = await singleNode()
   await restorePartition('/kafka/orders-1')
-  await expect(cluster.startAll()).rejects.toThrow('no move explains')
+  await expect(cluster.startAll()).rejects.toThrow('the current copy cannot be determined')
   cluster.kill(1)
   await cluster.clock.drive(cluster.disk(1).removeDir('/second/orders-1'))
   expect(await losses()).toMatchObject([{ from: 1 }])

@@ -20,7 +20,7 @@ export function bindAddressOf(config: BrokerConfig, key: string): Address | null
   if (text === undefined || text === '') return null
   const match = /^(\[[0-9a-fA-F:]+\]|[^:]*):(\d{1,5})$/.exec(text)
   const port = Number(match?.[2])
-  if (match === null || port > 65_535) throw ConfigError.invalid(key, text, 'write host:port')
+  if (match === null || port > 65_535) throw ConfigError.invalid(key, text, 'expected host:port')
   return { host: match[1]!.replace(/^\[|\]$/g, ''), port }
 }
 

@@ -157,7 +157,7 @@ describe('unsupported settings are rejected', () => {
   it('super users without a type', () => {
     const authorizer = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
     check({ ...authorizer, 'super.users': 'User:a;User:b' })
-    expect(() => check({ ...authorizer, 'super.users': 'alice' })).toThrow('write User:NAME;User:NAME')
+    expect(() => check({ ...authorizer, 'super.users': 'alice' })).toThrow('expected User:NAME;User:NAME')
   })
 
   it('unknown ottla.* keys and invalid values', () => {

@@ -18,7 +18,7 @@ export function authorizerSettings({ properties }: BrokerConfig): AuthorizerSett
     .map((user) => user.trim())
     .filter((user) => user !== '')
   for (const user of superUsers) {
-    if (!user.includes(':')) throw ConfigError.invalid('super.users', user, 'write User:NAME;User:NAME')
+    if (!user.includes(':')) throw ConfigError.invalid('super.users', user, 'expected User:NAME;User:NAME')
   }
   const allows = (properties.get('allow.everyone.if.no.acl.found') ?? '').trim().toLowerCase() === 'true'
   const controlResources = flagOf({ properties }, PROTECT_CONTROL_KEY, true) ? controlResourcesOf(properties) : null

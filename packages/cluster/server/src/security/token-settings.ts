@@ -60,7 +60,7 @@ function deniedPrincipalsOf({ properties }: BrokerConfig): Set<string> {
     (principal) => !principal.startsWith('User:') || /^User:\*$|,\s*User:/.test(principal),
   )
   if (invalid !== undefined) {
-    throw ConfigError.invalid(DENIED_TOKEN_PRINCIPALS_KEY, invalid, 'write User:NAME;User:NAME')
+    throw ConfigError.invalid(DENIED_TOKEN_PRINCIPALS_KEY, invalid, 'expected User:NAME;User:NAME')
   }
   return new Set(principals)
 }

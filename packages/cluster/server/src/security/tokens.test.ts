@@ -123,7 +123,7 @@ it.each(['admin', 'User:*', 'User:a,User:b'])('rejects %s as the list of denied 
     [HANDLER]: 'OAuthBearerUnsecuredValidatorCallbackHandler',
     'ottla.oauthbearer.denied.principals': list,
   }
-  await expect(startSecured('SASL_PLAINTEXT', config)).rejects.toThrow('write User:NAME;User:NAME')
+  await expect(startSecured('SASL_PLAINTEXT', config)).rejects.toThrow('expected User:NAME;User:NAME')
 })
 
 it.each(['no-token', 'a,b', 'é'])('the HTTP port treats the malformed token %s as a failed login', async (text) => {

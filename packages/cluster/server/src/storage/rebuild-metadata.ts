@@ -97,7 +97,7 @@ export async function rebuildMetadata(
   const { nodeId } = config
   if (quorum?.voters.voters.some(({ voterId }) => voterId !== nodeId) === true) {
     throw new StorageError(
-      'the metadata names other voters. List them in controller.quorum.bootstrap.servers, and start the node',
+      'cannot rebuild: the metadata names other voters. List them in controller.quorum.bootstrap.servers, and start the node',
     )
   }
   const builder = new ImageBuilder()
@@ -130,7 +130,7 @@ export async function rebuildMetadata(
   const byTopic = Map.groupBy(local, ({ topic }) => topic)
   const names = [...new Set([...builder.image.topics.names(), ...byTopic.keys()])].sort()
   const unknown = [...partitionCounts.keys()].find((name) => !names.includes(name))
-  if (unknown !== undefined) throw new StorageError(`--partitions: nothing is left of a topic named ${unknown}`)
+  if (unknown !== undefined) throw new StorageError(`--partitions: no metadata or logs found for topic ${unknown}`)
   const hasNewDir = logs.some(({ dir }) => dir.lacksRecoveryPoints)
   const topics: RebuiltTopic[] = []
   const uncertain: string[] = []

@@ -38,7 +38,7 @@ export function readStores(
   } catch (error) {
     const location = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
     throw new ConfigError(
-      `listener ${listener}: ${location} cannot be used (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
+      `listener ${listener}: cannot load ${location} (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
     )
   }
   if (expiry !== undefined && expiry.getTime() < nowMs) {
@@ -120,7 +120,7 @@ function readStore(file: string, key: string): Buffer {
   } catch (error) {
     throw new ConfigError(`${key}: cannot read ${file}: ${(error as NodeJS.ErrnoException).code}`)
   }
-  throw new ConfigError(`${key}: ${file} is not a regular file of at most ${MAX_STORE_BYTES} bytes`)
+  throw new ConfigError(`${key}: ${file} must be a regular file no larger than ${MAX_STORE_BYTES} bytes`)
 }
 
 function textOf(config: BrokerConfig, listener: string, key: string): string | undefined {

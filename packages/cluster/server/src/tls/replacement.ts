@@ -30,7 +30,7 @@ export function checkReplacement(
   const isForNodes = listener === config.interBrokerListenerName || config.controllerListenerNames.includes(listener)
   if (isForNodes && isTrusted(old, before) && !isTrusted(next, after)) {
     throw new ConfigError(
-      `listener ${listener}: the truststore would not trust the certificate, so nodes would refuse each other: add the new authority to the truststore first, and remove the old one last`,
+      `listener ${listener}: the truststore would not trust the certificate, so nodes would reject each other: add the new authority to the truststore first, and remove the old one last`,
     )
   }
 }

@@ -150,7 +150,7 @@ describe('a listener with SSL', () => {
   it.each([
     [{}, 'listener CLIENTS uses TLS but has no certificate: set ssl.keystore.type=PEM'],
     [{ 'ssl.keystore.location': '/no/such.pem' }, 'ssl.keystore.location: cannot read /no/such.pem: ENOENT'],
-    [{ 'ssl.keystore.location': certificate('ca.pem') }, 'needs a private key and a certificate in PEM format'],
+    [{ 'ssl.keystore.location': certificate('ca.pem') }, 'must contain a private key and a certificate in PEM format'],
     [{ 'ssl.keystore.location': certificate('node.p12') }, 'check ssl.key.password and ssl.keystore.password'],
     [{ ...TLS, 'ssl.truststore.location': certificate('ca.p12') }, 'check ssl.truststore.password, or'],
     [
@@ -177,11 +177,11 @@ describe('dynamic configs', () => {
     const node = await start(TLS)
     for (const [key, file, why] of [
       ['keystore', '/no/such.pem', 'ENOENT'],
-      ['keystore', tmpdir(), 'not a regular file'],
-      ['keystore', certificate('README.md'), 'needs a private key'],
+      ['keystore', tmpdir(), 'must be a regular file'],
+      ['keystore', certificate('README.md'), 'must contain a private key'],
       ['keystore', certificate('expired.pem'), 'expired at'],
       ['keystore', certificate('alice.pem'), 'ssl.allow.dn.changes'],
-      ['truststore', certificate('other-ca.pem'), 'nodes would refuse each other'],
+      ['truststore', certificate('other-ca.pem'), 'nodes would reject each other'],
     ] as const) {
       const refusal = { code: 'INVALID_REQUEST', message: expect.stringContaining(why) as string }
       await expect(change(node, { [`${key}.location`]: file })).rejects.toMatchObject(refusal)

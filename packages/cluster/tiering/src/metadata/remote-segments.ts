@@ -114,7 +114,7 @@ export class RemoteSegments {
   /** Throws for an invalid record. Kafka writes only these two types. */
   replay({ type, record }: RemoteLogRecord): void {
     if (type !== 'RemoteLogSegmentMetadataRecord' && type !== 'RemoteLogSegmentMetadataUpdateRecord') {
-      throw new Error(`a ${type} is not expected in this topic`)
+      throw new Error(`unexpected ${type} in the remote log metadata topic`)
     }
     const { remoteLogSegmentId: name, remoteLogSegmentState: state, customMetadata } = record
     if (state < 0 || state > SegmentState.DELETE_FINISHED) throw new Error(`unknown remote segment state ${state}`)

@@ -78,7 +78,7 @@ export class DownloadCache {
       // The last download would keep evicting the first.
       if (bytes > this.limitBytes) {
         throw new BadObjectError(
-          `one read needs more than ${this.limitBytes} bytes. Set ottla.remote.cache.bytes to at least four times the largest batch`,
+          `a remote read exceeds the cache size of ${this.limitBytes} bytes. Set ottla.remote.cache.bytes to at least four times the largest batch`,
         )
       }
       const found = this.#getOrDownload(step.value, client, wake)

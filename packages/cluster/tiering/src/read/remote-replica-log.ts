@@ -110,7 +110,7 @@ export class RemoteReplicaLog implements RemoteLog {
     const { topic, index } = this.#partition
     const url = this.#context.store.urlOf(this.#partition)
     const remedy = this.#areGapsLost
-      ? `Restore the objects in ${url}, or give up these and all earlier records with: ottla topic trim ${topic} -p ${index} --before ${this.#gaps.at(-1)!.to}`
+      ? `Restore the objects in ${url}, or discard these and all earlier records with: ottla topic trim ${topic} -p ${index} --before ${this.#gaps.at(-1)!.to}`
       : `The broker is trying to restore the metadata from ${url}`
     return `no remote segment is known for ${describeLostOffsets(this.#gaps)}. ${remedy}`
   }

@@ -78,7 +78,7 @@ export class Uploads {
     if (last !== undefined && !(await store.has(last)) && !(await store.has(earlier[0]!))) {
       const { topic: name, index } = this.#partition
       throw new Error(
-        `${store.url} does not have the earlier segments of this partition. Set the bucket and the prefix that they were uploaded to, or copy them here. If they are lost, run: ottla topic trim ${name} -p ${index} --before ${last.nextOffset}`,
+        `cannot upload: ${store.url} does not have the earlier segments of this partition. Set the bucket and the prefix that they were uploaded to, or copy them here. If they are lost, run: ottla topic trim ${name} -p ${index} --before ${last.nextOffset}`,
       )
     }
     this.#isStoreChecked = true

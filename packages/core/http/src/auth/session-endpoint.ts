@@ -19,7 +19,7 @@ export function sessionEndpoint<U extends User>(authenticator: Authenticator<U>)
     }
     const user = await authenticator.identify(env.incoming)
     if (method === 'GET') return jsonResponse(200, { user: user.principal })
-    if (method !== 'DELETE') throw new HttpError(405, 'use GET, POST or DELETE', 'WRONG_METHOD')
+    if (method !== 'DELETE') throw new HttpError(405, 'method not allowed: use GET, POST or DELETE', 'WRONG_METHOD')
     return jsonResponse(200, { user: null }, { 'set-cookie': authenticator.closeSession(env.incoming) })
   }
 }
@@ -29,6 +29,9 @@ async function readCredentials(exchange: Exchange): Promise<Credentials> {
     requireJsonType(exchange)
     return validateInput(LoginBody, parseJsonBody(await readBody(exchange, { maxBytes: 10_000 })))
   } catch (error) {
-    throw new HttpError(400, `send JSON with \`name\` and \`password\`: ${(error as Error).message}`)
+    throw new HttpError(
+      400,
+      `the request body must be JSON with \`name\` and \`password\`: ${(error as Error).message}`,
+    )
   }
 }

@@ -27,7 +27,7 @@ export function parseKeyStore(
   const text = bytes.toString('latin1')
   const cert = pemBlocks(text, /CERTIFICATE/)
   const key = pemBlocks(text, /PRIVATE KEY/)
-  if (cert === '' || key === '') return 'needs a private key and a certificate in PEM format'
+  if (cert === '' || key === '') return 'must contain a private key and a certificate in PEM format'
   return { cert, key, ...(keyPassword !== undefined && { passphrase: keyPassword }) }
 }
 

@@ -101,7 +101,7 @@ class JsonParser {
       if (this.#text[this.#position] !== '"') throw this.#error('expected a key')
       const key = this.#string()
       if (object.has(key)) throw this.#error(`duplicate key: ${JSON.stringify(key)}`)
-      if (!this.#consume(':')) throw this.#error('colon wanted')
+      if (!this.#consume(':')) throw this.#error('colon expected')
       object.set(key, this.#value())
     } while (this.#consume(','))
     if (!this.#consume('}')) throw this.#error('comma or closing brace expected')

@@ -132,7 +132,7 @@ class Parser {
       }
     }
     const line = this.#peek()
-    if (line !== undefined && line.depth > depth) throw this.#error(line, 'too deep')
+    if (line !== undefined && line.depth > depth) throw this.#error(line, 'indented too deeply')
   }
 
   #field(line: Line): Field {

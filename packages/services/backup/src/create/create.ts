@@ -49,8 +49,8 @@ export async function createBackup(
   const number = await archive.nextNumber()
   const previous = number === 1 ? null : await archive.run(number - 1)
   if (previous !== null && previous.clusterId !== clusterId) {
-    const clusters = `a backup of the cluster ${previous.clusterId}, and this is ${clusterId}`
-    throw new BackupError(`${archive.url} contains ${clusters}. Use another prefix`)
+    const clusters = `a backup of the cluster ${previous.clusterId}, but this is cluster ${clusterId}`
+    throw new BackupError(`cannot create the backup: ${archive.url} contains ${clusters}. Use another prefix`)
   }
   const restoring = await topicsBeingRestored(kafka)
   const report = new Report(options)
@@ -100,7 +100,7 @@ export async function createBackup(
     )
     await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...copied, ...keys.topics]).catch((error: Error) =>
       options.onWarning?.(
-        `the run is stored, but the cluster cannot show its age: ${error.message}. --no-note skips this step`,
+        `the run is stored, but its time could not be recorded in the cluster: ${error.message}. --no-note skips this step`,
       ),
     )
   }
@@ -142,7 +142,9 @@ async function topicsBeingRestored(kafka: Kafka): Promise<Set<string>> {
   const { topicStates } = await new Mirrors(kafka).stored().catch(ignoreUnreadableMarks)
   const ongoing = [...topicStates].filter(([, mark]) => mark.isRestore && mark.writableTopicId === undefined)
   if (ongoing.some(([, mark]) => isClusterRestore(mark))) {
-    throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')
+    throw new BackupError(
+      'cannot create a backup: a restore into this cluster is not complete. Finish it, or run: ottla backup cancel',
+    )
   }
   return new Set(ongoing.map(([name]) => name))
 }
@@ -198,7 +200,7 @@ async function readGroupOffsets(kafka: Kafka, hasOffsetsLog: boolean, report: Re
   })
   if (groups.some(({ isShared }) => !isShared)) {
     report.warn(
-      `without READ on the topic ${GROUP_TOPIC}, the offsets of groups are a little older than the records. After a restore, applications with exactly-once may process records twice`,
+      `without READ on the topic ${GROUP_TOPIC}, group offsets are slightly older than the records. After a restore, applications with exactly-once may process records twice`,
     )
   }
   return groups

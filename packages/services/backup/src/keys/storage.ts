@@ -81,5 +81,5 @@ async function readGeneration(archive: Archive, generation: number): Promise<Key
 }
 
 function contentionError(archive: Archive): BackupError {
-  return new BackupError(`other processes keep writing to ${archive.url}/keys. Try again`)
+  return new BackupError(`cannot update the keyring: other processes keep writing to ${archive.url}/keys. Try again`)
 }

@@ -82,7 +82,7 @@ async function awaitPropagation(kafka: Kafka, key: string, value: string | undef
     for (let actual; (actual = await kafka.admin().configs.defaultAt(id, key, {})) !== value; ) {
       if (actual === null) return false
       if (!(await deadline.backOff())) {
-        throw new BackupError(`broker ${id} does not have the config ${key}. Is another restore running?`)
+        throw new BackupError(`timed out waiting for broker ${id} to apply ${key}. Is another restore running?`)
       }
     }
   }
@@ -115,7 +115,7 @@ export async function cancelRestore(kafka: Kafka, topic?: string): Promise<strin
   const names = [...marks].flatMap(([name, { linkId }]) => (restoreIds.has(linkId) ? name : []))
   if (names.length === 0) return []
   if (names.some((name) => marks.get(name)!.writableTopicId !== undefined)) {
-    throw new BackupError('this restore is complete except for its last step. Run it again')
+    throw new BackupError('cannot cancel: this restore is complete except for its last step. Run it again')
   }
   const { failed } = await partial(kafka.admin().topics.delete(names))
   for (const error of failed.values()) {

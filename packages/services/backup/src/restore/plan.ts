@@ -35,11 +35,15 @@ export function resolveRestorePoint(
   const last = all.at(-1)!
   const atMs = requestedMs ?? (all.some((run) => run.attempt === attempt) ? Number(time) : last.atMs)
   if (atMs > last.atMs) {
-    throw new BackupError(`the backup ends at ${formatTime(last.atMs)}. Choose an earlier time, or omit it`)
+    throw new BackupError(
+      `invalid restore point: the backup ends at ${formatTime(last.atMs)}. Choose an earlier time, or omit it`,
+    )
   }
   const first = all[0]!
   if (atMs < first.atMs && first.number > 1) {
-    throw new BackupError(`the runs before ${formatTime(first.atMs)} have been pruned. Choose a later time`)
+    throw new BackupError(
+      `invalid restore point: the runs before ${formatTime(first.atMs)} have been pruned. Choose a later time`,
+    )
   }
   const runs = all.slice(0, all.findIndex((run) => run.atMs >= atMs) + 1)
   return { id: `${runs.at(-1)!.attempt}@${atMs}`, runs, atMs }
@@ -71,7 +75,7 @@ export async function planRestore(
     const firstRun = `the first run (${formatTime(state.atMs)})`
     if (!cutsInScope.some(({ log }) => log.chunks.some(({ firstMs }) => firstMs > 0 && firstMs <= atMs))) {
       throw new BackupError(
-        `${formatTime(atMs)} is before ${firstRun} and before its oldest record. Choose a later time`,
+        `invalid restore point: ${formatTime(atMs)} is before ${firstRun} and before its oldest record. Choose a later time`,
       )
     }
     report.problems.add(

@@ -106,7 +106,7 @@ async function finishRestore(
   const missing = plan.topics.map(({ name }) => name).filter((name) => !marks.has(name))
   if (missing.length > 0) {
     throw new BackupError(
-      `this cluster was restored before, and has lost ${formatNames(missing)} since. Use --topic, or an empty cluster`,
+      `cannot restore: this cluster was restored before, and has lost ${formatNames(missing)} since. Use --topic, or an empty cluster`,
     )
   }
   if (options.settings !== false) await restoreSettings(kafka, plan.state, report, { validateOnly: true })
@@ -122,7 +122,7 @@ function notEmptyError(topics: readonly string[]): BackupError {
 function checkAuditTopic({ topics }: RestorePlan, auditTopic: string | null): void {
   if (!topics.some(({ name }) => name === auditTopic)) return
   throw new BackupError(
-    `the backup has the topic ${auditTopic}, and the brokers write their audit log to it. Restore into a new cluster whose ottla.audit.topic is another name or not set. Afterwards you can change it back`,
+    `cannot restore topic ${auditTopic}: the brokers write their audit log to it. Restore into a new cluster with ottla.audit.topic unset or set to a different topic, and change it back afterwards`,
   )
 }
 
@@ -132,7 +132,7 @@ async function checkAuthorizer(kafka: Kafka): Promise<void> {
   } catch (error) {
     if (!hasCode(error, 'SECURITY_DISABLED') && !hasCode(error, 'UNSUPPORTED_VERSION')) throw error
     throw new BackupError(
-      'the backup has ACLs, but this cluster has no authorizer. Set authorizer.class.name, or add --no-acls',
+      'cannot restore: the backup has ACLs, but this cluster has no authorizer. Set authorizer.class.name, or add --no-acls',
     )
   }
 }

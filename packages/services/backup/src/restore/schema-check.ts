@@ -53,7 +53,7 @@ export async function checkSchemaIds(
   const conflicts = [...used].filter((id) => mismatched.has(id)).map(String)
   if (conflicts.length > 0) {
     throw new BackupError(
-      `the records use schema ids that are missing or have another schema in this cluster: ${formatNames(conflicts)}. Import the schemas with their ids, or restore into an empty cluster. --no-schema-check restores the records anyway`,
+      `the records use schema ids that are missing or have a different schema in this cluster: ${formatNames(conflicts)}. Import the schemas with their ids, or restore into an empty cluster. --no-schema-check restores the records anyway`,
     )
   }
   // A GUID is a hash of its schema, so it can be missing but never wrong.

@@ -78,7 +78,7 @@ export async function restoreTopics(
   const replaced = plan.topics.find(({ name, id }) => (ownMarks.get(name)?.sourceTopicId ?? id) !== id)
   if (replaced !== undefined) {
     throw new BackupError(
-      `the interrupted restore used another incarnation of topic ${replaced.name}. Run: ottla backup cancel`,
+      `cannot resume the restore: it began with another incarnation of topic ${replaced.name}. Run: ottla backup cancel`,
     )
   }
   const expired = options.retention === false ? [] : expiredTopics(plan, world.clock.now())
@@ -109,7 +109,7 @@ export async function restoreTopics(
       added.map(([name]) => [name, null]),
     )
     throw new BackupError(
-      `clients wrote to these topics as the restore began: ${formatNames(written)}. Stop the clients, and delete the topics`,
+      `cannot restore: clients wrote to these topics as the restore began: ${formatNames(written)}. Stop the clients, and delete the topics`,
     )
   }
   await createTopics(kafka, newTopics, false)

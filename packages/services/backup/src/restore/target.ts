@@ -34,13 +34,15 @@ export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolea
 /** A consumer or Connect worker would start before its offsets are restored. A schema registry is harmless. */
 export async function checkIdle(kafka: Kafka): Promise<void> {
   const [mirror] = (await new Mirrors(kafka).stored()).links.keys()
-  if (mirror !== undefined) throw new BackupError(`this cluster has a mirror. Run: ottla mirror delete ${mirror}`)
+  if (mirror !== undefined) {
+    throw new BackupError(`cannot restore: this cluster has a mirror. Run: ottla mirror delete ${mirror}`)
+  }
   const active = (await kafka.admin().groups.list()).filter(
     ({ protocolType, state }) => protocolType !== 'sr' && !/^(Empty|Dead)$/.test(state),
   )
   if (active.length === 0) return
   throw new BackupError(
-    `these groups have active members: ${formatNames(active.map(({ groupId }) => groupId))}. Stop all consumers and Connect workers until the restore is complete`,
+    `cannot restore: these groups have active members: ${formatNames(active.map(({ groupId }) => groupId))}. Stop all consumers and Connect workers until the restore is complete`,
   )
 }
 
@@ -106,7 +108,7 @@ export async function createTopics(kafka: Kafka, newTopics: readonly NewTopic[],
     .map(({ name }) => name)
   if (mismatched.length > 0) {
     throw new BackupError(
-      `these empty topics have a different partition count than in the backup: ${formatNames(mismatched)}. Delete them`,
+      `cannot restore: these empty topics have a different partition count than in the backup: ${formatNames(mismatched)}. Delete them`,
     )
   }
   const missing = newTopics.filter(({ name }) => !counts.has(name))

@@ -72,7 +72,7 @@ export async function restoreTopic(
 async function checkNameIsFree(kafka: Kafka, name: string): Promise<void> {
   if (isControlTopic(name, await kafka.admin().cluster.controlResources())) {
     throw new BackupError(
-      `topic ${name} holds the state of a service. Restore the whole cluster, or choose another name with --as`,
+      `cannot restore: topic ${name} holds the state of a service. Restore the whole cluster, or choose another name with --as`,
     )
   }
   const mark = (await new Mirrors(kafka).stored()).topicStates.get(name)

@@ -23,6 +23,6 @@ export function checkUnits(own: Avro, stored: Avro, path = 'the value'): void {
       if (types.has(name)) checkUnits(type, types.get(name)!, name)
     }
   } else if (!haveSameUnit(own, stored)) {
-    throw new DataError(`${path} is ${unitName(own)}, but the schema in the registry has ${unitName(stored)}`)
+    throw new DataError(`${path} has type ${unitName(own)}, but the registered schema expects ${unitName(stored)}`)
   }
 }

@@ -12,7 +12,7 @@ export async function readTlsFile(path: string): Promise<Buffer> {
 /** Returns a PEM or PKCS #8 DER key as unencrypted PEM. Rejects with a ConfigError if it is unusable. */
 export async function readPrivateKey(path: string, passphrase = ''): Promise<string> {
   const { key } = await loadUntrustedKey({ key: await readTlsFile(path), passphrase }).catch((error: Error) => {
-    throw new ConfigError(`the private key in ${path} cannot be used: ${error.message}`)
+    throw new ConfigError(`cannot load the private key in ${path}: ${error.message}`)
   })
   return key.toString()
 }

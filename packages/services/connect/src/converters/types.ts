@@ -97,7 +97,7 @@ function fixedSchemaOf(text: string): Schema | null {
   try {
     return text.trim() === '' ? null : schemaFromJson(parseJson(text))
   } catch (error) {
-    throw new ConfigError(`schema.content is not a schema: ${(error as Error).message}`)
+    throw new ConfigError(`schema.content is not a valid schema: ${(error as Error).message}`)
   }
 }
 

@@ -11,7 +11,11 @@ export async function planForIceberg(
   address: string,
   { topics, tables, formats, changes }: PlanOptions,
 ): Promise<readonly Plan[]> {
-  if (topics.length === 0 || changes) throw new ConfigError('Iceberg tables can only be written. Add --topics orders')
+  if (topics.length === 0 || changes) {
+    throw new ConfigError(
+      'Iceberg is supported only as a sink. Specify the topics to write, for example --topics orders',
+    )
+  }
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('specify one table for each topic, as in --topics orders --tables shop.orders')
   }
@@ -54,9 +58,7 @@ export async function planForIceberg(
 async function probeCatalog(uri: string): Promise<string | null> {
   try {
     const response = await new HttpClient({ timeoutMs: PROBE_TIMEOUT_MS }).send({ url: uri, path: '/v1/config' })
-    return response.status === 404
-      ? `warning: ${uri}/v1/config is not found, so check the address of the catalog`
-      : null
+    return response.status === 404 ? `warning: ${uri}/v1/config was not found. Check the catalog address` : null
   } catch (error) {
     const { reason } = error as HttpClientError
     return `warning: this machine cannot reach ${uri} (${reason}). If the worker cannot either, it retries and writes nothing`

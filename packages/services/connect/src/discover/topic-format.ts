@@ -67,7 +67,7 @@ async function formatFromRecords(records: readonly ConsumerRecord[], sources: So
   const value = await converterFor('value', records, sources)
   if (value === null) {
     throw new ConfigError(
-      `the values of ${topic} are not strings, and the registry does not have their schema. Specify the registry with --registry URL, or add value.converter=CLASS`,
+      `cannot choose a converter: the values of ${topic} are not strings, and the registry does not have their schema. Specify the registry with --registry URL, or add value.converter=CLASS`,
     )
   }
   const key = (await converterFor('key', records, sources)) ?? { 'key.converter': STRING_CONVERTER }

@@ -79,7 +79,7 @@ export class WorkerGroup implements RebalanceHandler {
 
   async assign({ leader, members }: JoinGroupResponse): ReturnType<RebalanceHandler['assign']> {
     const states = new Map(members.flatMap(({ memberId, metadata }) => stateOf(memberId, metadata as Buffer)))
-    if (!states.has(leader)) throw new Error('another client has used the member id of this worker')
+    if (!states.has(leader)) throw new Error('cannot assign tasks: another client used the member id of this worker')
     const all = await this.#options.allUnits()
     const changes = assignWork(all, new Map([...states].map(([member, { units }]) => [member, units])))
     const configOffset = Math.max(...Array.from(states.values(), (state) => state.configOffset))

@@ -143,7 +143,9 @@ export class Connectors {
       return
     }
     // The status does not reveal whether the owner uses TLS, and an HTTPS request must not be forwarded over HTTP.
-    if (this.#worker.hasTls) throw new HttpError(409, `The worker ${owner} runs this task. Send the request to it`)
+    if (this.#worker.hasTls) {
+      throw new HttpError(409, `Cannot restart the task here: worker ${owner} runs it. Send the request to that worker`)
+    }
     const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
     const { status } = await peers.send({ url: target.href, method: 'POST' })
     if (status !== 204) {
@@ -259,7 +261,7 @@ export class Connectors {
     if (hidden !== undefined) {
       throw new HttpError(
         400,
-        `${hidden} has ${HIDDEN} in place of a secret, and it is not the stored setting of this connector. Provide the actual secret`,
+        `${hidden} contains the placeholder ${HIDDEN}, but does not match the connector's stored setting. Provide the actual secret`,
       )
     }
     const problems = (await validateConnector(this.#worker, config)).configs.flatMap(({ value }) => value.errors)

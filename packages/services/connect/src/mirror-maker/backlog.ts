@@ -58,7 +58,7 @@ export function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal): Prom
 
 async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): Promise<Backlog> {
   const config = readConfig(copyConfig, flow.connectors)
-  if (!config['emit.offset-syncs.enabled']) throw new Error('the lag is unknown, because offset syncs are off')
+  if (!config['emit.offset-syncs.enabled']) throw new Error('the lag is unknown, because offset syncs are disabled')
   await using clusters = new Clusters({ config, props: flow.connectors, logger, signal })
   const { call } = clusters
   const source = serviceContext(await clusters.kafka('source', 'consumer'))

@@ -84,7 +84,10 @@ export function unusedSettings(file: Props): string[] {
     [],
     filterProps(file, (name) => !isUsed(name)),
   )
-  return Array.from(warnings.values(), (text) => `${text} A setting of a cluster or a flow begins with its name.`)
+  return Array.from(
+    warnings.values(),
+    (text) => `${text} Prefix cluster and flow settings with their cluster or flow name.`,
+  )
 }
 
 function clustersOf(file: Props): readonly string[] {

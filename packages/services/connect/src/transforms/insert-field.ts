@@ -55,7 +55,7 @@ export const insertField: readonly TransformationType[] = keyValueTransformation
 function insertionsOf(values: Config<typeof config>): Insertion[] {
   const sources = (Object.keys(SCHEMAS) as Source[]).filter((source) => values[`${source}.field`] !== null)
   if (sources.length === 0) {
-    throw new ConfigError('InsertField has no field to insert. Set for example `timestamp.field`')
+    throw new ConfigError('InsertField has no field to insert. Set one, such as `timestamp.field`')
   }
   if (values['static.field'] !== null && values['static.value'] === null) {
     throw new ConfigError('`static.field` of InsertField requires `static.value`')

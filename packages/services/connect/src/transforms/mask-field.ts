@@ -38,11 +38,11 @@ function maskValue(value: unknown, replacement: string | null): unknown {
     return number
   }
   if (replacement !== null) {
-    throw new DataError(`only strings and numbers can have a replacement, not ${kindOf(value)}`)
+    throw new DataError(`MaskField supports a replacement only for strings and numbers, not ${kindOf(value)}`)
   }
   if (typeof value === 'boolean') return false
   if (value instanceof Date) return new Date(0)
   if (Array.isArray(value)) return []
-  if (value instanceof Uint8Array) throw new DataError('bytes cannot be masked')
+  if (value instanceof Uint8Array) throw new DataError('MaskField cannot mask bytes')
   return {}
 }

@@ -93,9 +93,9 @@ const MAX_NAME_LENGTH = 200
 /** The items of a list such as `transforms`. Throws a ConfigError. */
 export function parseAliases(props: Props, setting: string): readonly string[] {
   const names = ALIAS_LIST.read(props[setting] ?? '')
-  if (names.length > MAX_NAMES) throw new ConfigError(`${setting} has more than ${MAX_NAMES} names`)
+  if (names.length > MAX_NAMES) throw new ConfigError(`${setting} must not list more than ${MAX_NAMES} names`)
   if (names.some((name) => name.length > MAX_NAME_LENGTH)) {
-    throw new ConfigError(`${setting} has a name with more than ${MAX_NAME_LENGTH} characters`)
+    throw new ConfigError(`names in ${setting} must not exceed ${MAX_NAME_LENGTH} characters`)
   }
   return [...new Set(names)]
 }

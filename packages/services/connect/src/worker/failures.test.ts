@@ -95,5 +95,5 @@ it('waits for an unavailable schema registry and reports it, even if errors are 
     'value.converter': 'io.confluent.connect.avro.AvroConverter',
     'value.converter.schema.registry.url': 'http://127.0.0.1:2',
   }
-  expect(await failureOf(generated, settings, 'RUNNING')).toMatch(/^retries: the schema registry/)
+  expect(await failureOf(generated, settings, 'RUNNING')).toMatch(/^retries: the request to the schema registry/)
 })

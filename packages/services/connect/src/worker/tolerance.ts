@@ -45,7 +45,9 @@ export function withoutSecrets(error: StageError): StageError {
     ? new RetriableError(
         `a temporary failure${hint}. The details are hidden, because records have encrypted or tagged data`,
       )
-    : new DataError(`the record failed${hint}. The details are hidden, because it has encrypted or tagged data`)
+    : new DataError(
+        `failed to process the record${hint}. The details are hidden, because it has encrypted or tagged data`,
+      )
   return new StageError(stage, hidden, transformation)
 }
 

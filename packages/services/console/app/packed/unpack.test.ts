@@ -39,13 +39,16 @@ it('says why each format fails', () => {
 })
 
 it.each([
-  ['dcffff'.repeat(100_000), 'Cannot decode as MessagePack: the console shows at most 200000 values.'],
+  ['dcffff'.repeat(100_000), "Cannot decode as MessagePack: the data exceeds the console's limit of 200000 values."],
   ['81a95f5f70726f746f5f5f01', 'The key __proto__ is not allowed'],
   ['ddffffffff', 'Cannot decode as MessagePack: the declared length exceeds the data.'],
-  [`${'91'.repeat(100_000)}01`, 'Cannot decode as MessagePack: the console shows at most 100 levels.'],
-  [`${'c1'.repeat(100_000)}01`, 'Cannot decode as CBOR: the console shows at most 100 levels.'],
+  [
+    `${'91'.repeat(100_000)}01`,
+    "Cannot decode as MessagePack: the value exceeds the console's limit of 100 nesting levels.",
+  ],
+  [`${'c1'.repeat(100_000)}01`, "Cannot decode as CBOR: the value exceeds the console's limit of 100 nesting levels."],
   ['9b7fffffffffffffff', 'Cannot decode as CBOR: '],
-  [`9f${'00'.repeat(300_000)}ff`, 'Cannot decode as CBOR: the console shows at most 200000 values.'],
+  [`9f${'00'.repeat(300_000)}ff`, "Cannot decode as CBOR: the data exceeds the console's limit of 200000 values."],
   ['00'.repeat(2_100_000), 'only up to 2 MiB'],
 ])('refuses hostile bytes %#', (hex, problem) => {
   const { values, problems } = from(hex)

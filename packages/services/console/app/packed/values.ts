@@ -6,11 +6,11 @@ const MAX_DEPTH = 100
 const MAX_VALUES = 200_000
 
 export function checkDepth(depth: number): void {
-  if (depth > MAX_DEPTH) throw new Error(`the console shows at most ${MAX_DEPTH} levels`)
+  if (depth > MAX_DEPTH) throw new Error(`the value exceeds the console's limit of ${MAX_DEPTH} nesting levels`)
 }
 
 export function checkCount(values: number): void {
-  if (values > MAX_VALUES) throw new Error(`the console shows at most ${MAX_VALUES} values`)
+  if (values > MAX_VALUES) throw new Error(`the data exceeds the console's limit of ${MAX_VALUES} values`)
 }
 
 export function leafOf(value: unknown): Json {

@@ -75,7 +75,7 @@ function newestPerPrincipal(all: readonly AuditEntry[]): AuditEntry[] {
 /** The audit log reveals topics and principals that the caller may not be authorized to see. */
 function checkRights({ isAdministrator }: Call): void {
   if (isAdministrator) return
-  throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', 'the audit log requires ALTER on the cluster')
+  throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', 'reading the audit log requires ALTER on the cluster')
 }
 
 async function ownAudit({ self: { id, audit } }: AllBrokers, clusterId: string): Promise<OwnAudit> {

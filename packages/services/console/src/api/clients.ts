@@ -32,7 +32,7 @@ export const clientRoutes: readonly Route[] = [
 /** For the routes that brokers call on each other. */
 export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: AllBrokers, clusterId: string]> {
   if (brokers !== null) return [brokers, (await kafka.admin().cluster.describe()).clusterId]
-  const message = 'this requires the built-in console of a broker, and DESCRIBE on the cluster'
+  const message = 'this endpoint requires the built-in console of a broker, and DESCRIBE on the cluster'
   throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', message)
 }
 

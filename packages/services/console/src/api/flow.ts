@@ -111,7 +111,7 @@ async function flow(given: Call): Promise<Flow> {
       ...connect.gaps,
       ...(found.unread.length === 0
         ? []
-        : [`Arrows may be missing. These topics cannot be read: ${found.unread.join(', ')}.`]),
+        : [`The graph may be incomplete. These topics cannot be read: ${found.unread.join(', ')}.`]),
     ],
   }
 }

@@ -155,7 +155,7 @@ function requireGroup(snapshot: ClusterSnapshot, id: string): GroupState {
   const group = snapshot.groups.get(id)
   if (group !== undefined) return group
   if (snapshot.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `group "${id}" does not exist`)
-  throw new ApiError(503, 'COORDINATOR_NOT_AVAILABLE', `the group "${id}" may be on an unresponsive broker`)
+  throw new ApiError(503, 'COORDINATOR_NOT_AVAILABLE', `cannot find group "${id}": its coordinator may be unresponsive`)
 }
 
 function toPlannedPosition({ topic, partition, before, offset }: PlannedOffset): ResetPlan['offsets'][number] {

@@ -101,7 +101,7 @@ async function* wholeRecords(call: Call, isInternalUse = false): AsyncGenerator<
   for await (const { records, leftOut } of search(call, true, isInternalUse)) {
     if (leftOut.some(({ partition }) => !accepted.includes(String(partition)))) {
       const numbers = leftOut.map(({ partition }) => partition).join(',')
-      throw new UnreadableError(leftOut, `An export with \`without=${numbers}\` includes the other partitions.`)
+      throw new UnreadableError(leftOut, `To export only the other partitions, set \`without=${numbers}\`.`)
     }
     yield* records
   }

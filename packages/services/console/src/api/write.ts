@@ -166,7 +166,9 @@ async function withSchema(
   let size = 0
   for await (const value of encodedValues(call, call.path['topic']!, body.schemaId!, requested)) {
     size += value.length
-    if (size > MAX_BYTES) throw invalid(`These values are large. Write at most ${encoded.length} at a time`)
+    if (size > MAX_BYTES) {
+      throw invalid(`The values exceed the size limit for one write. Write at most ${encoded.length} at a time`)
+    }
     encoded.push({ ...records[encoded.length]!, value })
   }
   return encoded

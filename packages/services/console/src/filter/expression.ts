@@ -85,7 +85,7 @@ function check(part: Expression): void {
     has(/^_key$|^_headers[.[][^ ]*$/i) &&
     fixed.some((value) => typeof value === 'number' || typeof value === 'bigint')
   ) {
-    throw new SqlError("keys and headers are strings, so write for example _key = '42'")
+    throw new SqlError("keys and headers are strings. Quote the value, for example _key = '42'")
   }
   const wrong = fixed.find((value) => typeof value === 'string' && !/^\d{4}-\d\d/.test(value))
   if (has(/^_time$/i) && !part.name.endsWith('like') && typeof wrong === 'string') {

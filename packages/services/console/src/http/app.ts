@@ -69,7 +69,7 @@ export function consoleApp(routes: readonly Route[], createContext: (rights: Rig
     )
   })
   app.get('*', ({ req }) => sendPage(req.path))
-  app.notFound(() => respond(405, 'text/plain', 'only GET and HEAD\n'))
+  app.notFound(() => respond(405, 'text/plain', 'only GET and HEAD are allowed\n'))
   return app
 }
 

@@ -107,7 +107,7 @@ it('reports the reason on the first request if no registry is running', async ()
   const { url, kafka } = await openConsole(['orders'])
   await kafka.producer().send('orders', { value: Buffer.from('00000000070a', 'hex') })
   const { value } = (await (await fetch(`${url}/api/topics/orders/records/0/0`)).json()) as WholeRecord
-  expect(value!.problem).toContain('is not responding')
+  expect(value!.problem).toMatch(/registry at .* failed/)
 })
 
 async function lastLine(url: string, query: string): Promise<FoundRecords> {

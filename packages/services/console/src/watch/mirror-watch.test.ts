@@ -14,7 +14,7 @@ it.each<[Partial<MirrorRow>, Partial<MirrorPartitionRow>, string[]]>([
   [{ lagMs: null }, { lagMs: 61_000 }, ['mirror-lag: is 61 s behind old:9092.']],
   [{}, { state: 'waiting', reason: 'deleted' }, ['mirror-waiting: has 1 waiting partition. orders-0: deleted.']],
   [{ problems: ['a has records'] }, {}, ['mirror-waiting: is incomplete: a has records.']],
-  [{ lastContactMs: 0 }, { state: 'waiting' }, ['mirror-contact: has had no response from old:9092 for 100 s.']],
+  [{ lastContactMs: 0 }, { state: 'waiting' }, ['mirror-contact: has received no response from old:9092 for 100 s.']],
   [{ state: 'paused', lastContactMs: 0 }, { lagMs: NOW }, []],
   [
     { state: 'paused' },

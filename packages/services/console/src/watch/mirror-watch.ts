@@ -92,7 +92,10 @@ export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[]
   if (state !== 'mirroring' && state !== 'promoting') return found
   if (lastContactMs !== null && now - lastContactMs >= MIRROR_CONTACT_MS) {
     // The waiting partitions and the lag have the same cause.
-    add('mirror-contact', `has had no response from ${mirror.from} for ${Math.round((now - lastContactMs) / 1000)} s.`)
+    add(
+      'mirror-contact',
+      `has received no response from ${mirror.from} for ${Math.round((now - lastContactMs) / 1000)} s.`,
+    )
     return found
   }
   const waiting = sentenceOf('waiting') ?? (problems.length === 0 ? null : `is incomplete: ${problems[0]!}.`)

@@ -131,11 +131,11 @@ it('names what is wrong with a request', async () => {
     ['POST /topics/a/records', { records: [{ key: '\uD800', value: 1 }] }, 42_203, 'surrogate'],
     ['POST /topics/a', { records: [{ value: 'a b' }] }, 400, 'must be base64'],
     ['POST /consumers/g', { format: 'xml' }, 42_204, '`format`'],
-    ['GET /topics/a/events?form=earliest', undefined, 400, '"form" is unknown'],
+    ['GET /topics/a/events?form=earliest', undefined, 400, 'Unknown parameter "form"'],
     ['GET /topics/a/events?from=5', undefined, 400, '`from`'],
     ['GET /topics/b/events', undefined, 40_401, 'does not exist'],
-    ['GET /topics/a%22/events', undefined, 40_401, 'name of a topic'],
-    ['GET /topics/a/partitions/0/records?offset=1', undefined, 416, 'ends before'],
+    ['GET /topics/a%22/events', undefined, 40_401, 'A topic name must'],
+    ['GET /topics/a/partitions/0/records?offset=1', undefined, 416, 'is past the end'],
     ['PUT /topics/a', {}, 405, 'Not Allowed'],
   ]
   for (const [request, body, code, message] of cases) {

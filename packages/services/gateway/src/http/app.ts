@@ -72,11 +72,13 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
     outgoing.setHeader('access-control-allow-origin', origin).setHeader('vary', 'origin')
     return incoming.method === 'OPTIONS' ? new Response(null, { status: 204, headers: PREFLIGHT }) : await next()
   })
-  app.get('/', () => respond(200, 'application/json', '{"message":"/openapi.json lists the calls of this gateway"}'))
+  app.get('/', () => respond(200, 'application/json', '{"message":"See /openapi.json for the available endpoints"}'))
   app.get('/openapi.json', async () => jsonResponse(200, await describe(routes)))
   for (const route of routes) {
     app.on(route.method, route.path, ...middleware, async (c) => {
-      if (c.env.incoming.method === 'HEAD') throw new GatewayError(405, 'Use GET. HEAD would lose the records')
+      if (c.env.incoming.method === 'HEAD') {
+        throw new GatewayError(405, 'HEAD is not supported, because it would discard records. Use GET')
+      }
       using memory = new RequestMemory(memoryQuota, readQuota, c.get('user'))
       const control = await c.get('user').caller.kafka.admin().cluster.controlResources()
       const exchange = new Exchange(c, shared, memory, control)

@@ -78,7 +78,7 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
       // As bytes, the rest cannot be much larger than it is in Kafka.
       const shown = length > MAX_RESPONSE_CHARS ? AS_BYTES : view
       const error =
-        length > MAX_RESPONSE_CHARS ? ',"error":"the response is too large to decode it. Lower maxRecords"' : ''
+        length > MAX_RESPONSE_CHARS ? ',"error":"the response is too large to decode. Lower maxRecords"' : ''
       const { json } = await recordJson(caller, record, shown, `,"deliveryCount":${deliveryCount}${error}`)
       reserve(json.length)
       records.push(json)

@@ -120,7 +120,10 @@ export class Device {
     this.#wantsReasons =
       properties.requestProblemInformation !== false && (properties.maximumPacketSize ?? 1024) >= 1024
     if (properties.authenticationMethod !== undefined) {
-      throw new MqttError(Reason.badAuthenticationMethod, 'Log in with a user name and a password')
+      throw new MqttError(
+        Reason.badAuthenticationMethod,
+        'Enhanced authentication is not supported. Log in with a username and password',
+      )
     }
     if (clientId === '' && connect.clean !== true && this.#wire.version !== 5) {
       throw new MqttError(Reason.badClientId, 'A session requires a client id')
@@ -199,7 +202,7 @@ export class Device {
   async #publish(packet: IPublishPacket): Promise<void> {
     const { qos, messageId = 0 } = packet
     if (qos === 2) {
-      throw new MqttError(Reason.badQos, 'Use QoS 1. The gateway does not keep the sessions that QoS 2 requires')
+      throw new MqttError(Reason.badQos, 'QoS 2 is not supported: the gateway does not persist sessions. Use QoS 1')
     }
     if (packet.properties?.topicAlias !== undefined) {
       throw new MqttError(Reason.badAlias, 'Topic aliases are not supported')
@@ -267,7 +270,8 @@ export class Device {
 
   /** Ends the connection if a read takes longer than `ms`. 0: no limit. */
   async #withTimeout<T>(ms: number, read: Promise<T>): Promise<T> {
-    const onTimeout = (): void => this.end(new MqttError(Reason.keepAlive, `No packet has arrived for ${ms} ms`))
+    const onTimeout = (): void =>
+      this.end(new MqttError(Reason.keepAlive, `Timed out after ${ms} ms waiting for a packet`))
     const timer = ms === 0 ? null : this.#host.clock.schedule(ms, onTimeout)
     try {
       return await read

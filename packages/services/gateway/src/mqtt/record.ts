@@ -21,7 +21,10 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
   const own = Object.entries(properties.userProperties ?? {})
   const values: unknown[] = own.flatMap(([, value]) => value)
   if (values.length > MAX_USER_PROPERTIES || own.some(([name]) => name.startsWith('mqtt.'))) {
-    throw new MqttError(Reason.notPossible, `Use at most ${MAX_USER_PROPERTIES} user properties, and none named mqtt.*`)
+    throw new MqttError(
+      Reason.notPossible,
+      `A message can have at most ${MAX_USER_PROPERTIES} user properties, and none may be named mqtt.*`,
+    )
   }
   const known = HEADERS.filter(([name]) => properties[name] !== undefined).map(([name, header]) => {
     const value = properties[name]
@@ -33,7 +36,7 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
       (value) => typeof value === 'string' || Buffer.isBuffer(value),
     )
   ) {
-    throw new MqttError(Reason.notPossible, 'A property is malformed')
+    throw new MqttError(Reason.notPossible, 'An MQTT property is malformed')
   }
   const metadata = { 'mqtt.qos': `${qos}`, 'mqtt.retained': `${retain}`, 'mqtt.duplicate': `${dup}` }
   const headers = { ...Object.fromEntries(own), ...Object.fromEntries(known), ...metadata, 'mqtt.client.id': clientId }

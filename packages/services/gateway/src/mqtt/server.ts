@@ -108,7 +108,7 @@ export class MqttServer {
       if (caller.principal !== '' && own !== undefined && !own.has(clientId) && own.size >= free) {
         throw new MqttError(
           Reason.busy,
-          'This user has too many connections to this gateway. Use more gateways, or more users',
+          'This user has too many connections to this gateway. Spread the devices across more gateways or user accounts',
         )
       }
       this.#unauthenticated.delete(address, socket)
@@ -119,7 +119,7 @@ export class MqttServer {
       }
       this.#users.set(caller.principal, user)
       const { devices }: User = user
-      devices.get(clientId)?.end(new MqttError(Reason.takenOver, 'Another connection has the same client id'))
+      devices.get(clientId)?.end(new MqttError(Reason.takenOver, 'Another connection took over this client id'))
       devices.set(clientId, entering)
       leave = (): void => {
         if (devices.get(clientId) !== entering) return

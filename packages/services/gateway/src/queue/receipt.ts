@@ -38,7 +38,7 @@ export function parseReceipt(text: string): Receipt {
     const offsets = receipt.ranges.reduce((sum, [, first, last]) => sum + Math.abs(last - first) + 1, 0)
     if (offsets <= MAX_OFFSETS && receipt.ranges.every(([, first, last]) => first <= last)) return receipt
   } catch {}
-  throw new GatewayError(400, '`receipt` must be the one that came with the records')
+  throw new GatewayError(400, 'Invalid `receipt`: pass the value that was returned with the records')
 }
 
 export interface RecordAcknowledgement {

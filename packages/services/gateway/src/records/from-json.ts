@@ -118,7 +118,10 @@ export function plainBytes(value: unknown, format: Format, name: string): Buffer
     return Buffer.from(value)
   }
   if (format === 'auto') return jsonBytes(value)
-  throw new GatewayError(42_203, `${name} must be ${format === 'string' ? 'a string or ' : ''}like {"base64":"AP8="}`)
+  throw new GatewayError(
+    42_203,
+    `${name} must be ${format === 'string' ? 'a string or ' : ''}an object such as {"base64":"AP8="}`,
+  )
 }
 
 export function jsonBytes(value: unknown): Buffer {

@@ -44,7 +44,7 @@ export async function readAt(
   if (fetched === null) {
     const [start] = await kafka.admin().offsets.list({ topic, partition }, 'start')
     if (offset < start!.offset) return { records: [], next: start!.offset, gap: 'the records were deleted' }
-    throw new GatewayError(416, `Partition ${partition} of ${topic} ends before offset ${offset}`)
+    throw new GatewayError(416, `Offset ${offset} is past the end of partition ${partition} of ${topic}`)
   }
   if (fetched.bytes.length === 0) return { records: [], next: Math.max(offset, fetched.end), gap: null }
   const reader = new BatchReader(topic, partition, true)
@@ -62,7 +62,9 @@ export async function readAt(
   })
   const { error } = reader
   if (error === null || reader.position > offset) return { records, next: reader.position, gap: null }
-  if (!reader.exceedsLimit) throw new GatewayError(50_002, `Offset ${offset} of ${topic}-${partition}: ${error}`)
+  if (!reader.exceedsLimit) {
+    throw new GatewayError(50_002, `Cannot read offset ${offset} of ${topic}-${partition}: ${error}`)
+  }
   reader.skipBatch()
   return { records, next: reader.position, gap: error }
 }

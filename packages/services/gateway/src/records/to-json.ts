@@ -176,7 +176,7 @@ export async function withSchema(
 export function decodedJson(plain: Framed): string {
   const value = withBudget('decoding', () => decodeValue(plain))
   const maxLength = plain.data.length + MAX_NAMES_LENGTH
-  if (exceedsJsonLength(value, maxLength)) throw new RangeError(`its JSON would have more than ${maxLength} characters`)
+  if (exceedsJsonLength(value, maxLength)) throw new RangeError(`its JSON would exceed ${maxLength} characters`)
   return typeof value === 'string' ? JSON.stringify(value) : readableText(value)
 }
 

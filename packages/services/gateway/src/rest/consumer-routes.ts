@@ -71,7 +71,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     handle: async (exchange, instance) => {
       const { topics, topic_pattern: pattern } = await exchange.json(Subscribe)
       if (topics != null && pattern != null) throw subscriptionConflictError()
-      if (topics == null && pattern == null) throw new GatewayError(422, 'Send `topics` or `topic_pattern`')
+      if (topics == null && pattern == null) throw new GatewayError(422, '`topics` or `topic_pattern` is required')
       for (const topic of topics ?? []) requireUserTopic(topic, exchange.control)
       await instance.subscribe(topics == null ? { pattern: pattern! } : { topics })
     },

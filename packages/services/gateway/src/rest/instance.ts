@@ -159,7 +159,9 @@ export class Instance {
     isDisconnected: () => boolean,
     reserve: (bytes: number) => void,
   ): Promise<ConsumerRecord[]> {
-    if (this.#consumer === null) throw new GatewayError(40_903, 'Subscribe to topics or assign partitions first')
+    if (this.#consumer === null) {
+      throw new GatewayError(40_903, 'This consumer has no subscription or assignment')
+    }
     const untilMs = this.#clock.monotonic() + timeoutMs
     // A later commit supersedes a failed one, unless the caller is not authorized.
     const onCommitError = (error: unknown): void => {

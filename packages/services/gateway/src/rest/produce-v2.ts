@@ -102,9 +102,9 @@ function writerFor(
   const type = SCHEMA_TYPES[format]
   if (text === undefined && id === undefined) {
     if (type === undefined || body.records.every((record) => (record[part] ?? null) === null)) return null
-    throw new GatewayError(part === 'key' ? 42_201 : 42_202, `Send \`${part}_schema\` or \`${part}_schema_id\``)
+    throw new GatewayError(part === 'key' ? 42_201 : 42_202, `\`${part}_schema\` or \`${part}_schema_id\` is required`)
   }
-  if (type === undefined) throw new GatewayError(422, `A schema requires a Content-Type like ${typeOf('avro')}`)
+  if (type === undefined) throw new GatewayError(422, `A schema requires a Content-Type such as ${typeOf('avro')}`)
   const subject = `${exchange.topic}-${part}`
   return resolveWriter(exchange.caller, id === undefined ? { subject, type, text } : { subject, id })
 }

@@ -76,7 +76,9 @@ export const version3Routes: readonly Route[] = [
 async function stream(exchange: Exchange): Promise<null> {
   const { incoming, outgoing, caller, clock, topic, params } = exchange
   const { clusterId } = await caller.kafka.admin().cluster.describe()
-  if (params['cluster'] !== clusterId) throw new GatewayError(404, `This gateway serves only the cluster ${clusterId}`)
+  if (params['cluster'] !== clusterId) {
+    throw new GatewayError(404, `Unknown cluster id. This gateway serves only the cluster ${clusterId}`)
+  }
   await ensureTopic(caller, topic)
   outgoing.writeHead(200, { ...SAFE_HEADERS, 'content-type': 'application/json' }).flushHeaders()
   const line = (json: string): void => void outgoing.write(`${json}\r\n`)

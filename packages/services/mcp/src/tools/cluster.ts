@@ -59,7 +59,7 @@ export const clusterTools: readonly Tool[] = [
     { topic: TOPIC },
     async (path, { get, controlResources }) => {
       if (isControlTopic(path.topic, await controlResources())) {
-        throw new Error(`${path.topic} is a control topic, which this server omits`)
+        throw new Error(`${path.topic} is a control topic, which this server does not expose`)
       }
       const { topic, parts, readers } = await get('getTopic', path)
       const [catalog, schemas, configs] = await Promise.all([
@@ -103,7 +103,7 @@ export const clusterTools: readonly Tool[] = [
     { group: text('The id of a group') },
     async (path, { get, controlResources }) => {
       if (isControlGroup(path.group, await controlResources())) {
-        throw new Error(`${path.group} is a service's group, which this server omits`)
+        throw new Error(`${path.group} is a service's internal group, which this server does not expose`)
       }
       const { group, state, members, parts, deadLetters } = await get('getGroup', path)
       return { group: withoutCharts(group), state, deadLetterTopic: deadLetters, members, partitions: parts }

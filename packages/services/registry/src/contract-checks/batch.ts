@@ -107,7 +107,7 @@ async function runIn(child: ChildProcess, job: Job): Promise<JobResult> {
     }
     const onClose = (code: number | null, signal: string | null): void => {
       if (hasBegun) resolve(ABORTED)
-      else reject(new Error(`the contract checker has exited with ${signal ?? code}`))
+      else reject(new Error(`the contract checker exited with code ${signal ?? code}`))
     }
     cleanUp = () => {
       clearInterval(watchdog)

@@ -80,7 +80,10 @@ export async function redeemTicket({ election, tickets }: Peers, request: Reques
   const claim = await tickets.redeemTicket(scopeOf(election.memberId, request), ticket)
   const principal = Buffer.from(request.headers.get(PRINCIPAL) ?? '', 'base64url').toString()
   if (claim !== null) return { principal, enforcing: claim as EnforcementPermission }
-  throw new RegistryError(40101, 'the request is not from a registry of this cluster, or the primary has changed')
+  throw new RegistryError(
+    40101,
+    'rejected a forwarded request: it is not from a registry of this cluster, or the primary has changed',
+  )
 }
 
 function pathOf({ url }: Request): string {

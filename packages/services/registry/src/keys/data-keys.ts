@@ -147,7 +147,7 @@ export class DataKeys {
           'name' in key &&
           this.deks({ kekName: key.name }, requested === 'destroyed').length > 0
         ) {
-          throw new RegistryError(42272, `The KEK '${key.name}' still has data keys`)
+          throw new RegistryError(42272, `Cannot delete KEK '${key.name}': it still has data keys`)
         }
         if (requested === 'live' && !('name' in key)) this.kek(key.kekName, false)
       }

@@ -99,7 +99,7 @@ export function sqlApp(server: SqlServer): App<object, Caller> {
     const { incoming, outgoing } = c.env
     await server.peers.check(c.req.header(SIGNATURE_HEADER), incoming.url!)
     const { running } = server.runners.stateOf(c.req.param('query'))
-    if (running === null) throw new ServerError(42_100, 'this server does not run the query')
+    if (running === null) throw new ServerError(42_100, 'the query is not running on this server')
     return await new Promise<Response>((resolve) => {
       outgoing.once('close', () => resolve(alreadySent()))
       running.streams.queryHandler()({ url: incoming.url!.replace(/^\/peers\/[^/]+/, '') }, outgoing)

@@ -56,7 +56,7 @@ export const Variables: v.GenericSchema<unknown, Map<string, string>> = v.pipe(
   Properties,
   v.check(
     (all) => Object.values(all).every((value) => typeof value !== 'object'),
-    'must have only strings, numbers and booleans',
+    'must contain only strings, numbers and booleans',
   ),
   v.transform((all) => new Map(Object.entries(all).map(([name, value]) => [name.toUpperCase(), String(value)]))),
 )

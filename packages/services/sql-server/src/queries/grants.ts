@@ -132,7 +132,7 @@ export async function grantsFor(query: PersistentQuery, caller: Caller, kafka: K
     return isValid ? own : []
   })
   if (grants.length > 0 || (isAdministrator === true && context === null)) return grants
-  throw new ServerError(FORBIDDEN, 'no ACL gives you the permissions that this query needs')
+  throw new ServerError(FORBIDDEN, 'permission denied: no ACL gives you the permissions that this query needs')
 }
 
 /** The grants that open all subjects to the holder of `grants`, or undefined if no ACL or super user status does. */

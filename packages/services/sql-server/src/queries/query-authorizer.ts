@@ -69,7 +69,9 @@ export class QueryAuthorizer {
       if (readsAllSubjects === true) {
         throw new Error("the query's author no longer has READ on the topic _schemas. Grant it, or replace the query")
       }
-      throw new Error('the registry was unavailable when the query was created, so create or replace the query')
+      throw new Error(
+        'cannot verify schema access: the registry was unavailable when the query was created. Recreate or replace the query',
+      )
     }
     return {
       ownSubjects: query.sources.flatMap(({ topic }) => [`${topic}-value`, `${topic}-key`]),

@@ -104,7 +104,7 @@ export class TransientQueries {
       running.bytes = bytes
     }
     if (bytes > queryBytes) {
-      this.#evict(running, `the query needs more than ${queryBytes} bytes of memory`)
+      this.#evict(running, `the query exceeded its memory limit of ${queryBytes} bytes`)
     } else if (this.#bytes > allQueriesBytes) {
       const largest = [...this.#running.values()].reduce((heaviest, other) =>
         other.bytes > heaviest.bytes ? other : heaviest,
@@ -124,7 +124,7 @@ export class TransientQueries {
 function notesFor({ note = () => {} }: Output): Pick<Call['environment'], 'onProblem' | 'onMask'> {
   const masked = new Set<string>()
   const onMask = (topic: string): void => {
-    if (!masked.has(topic)) note(`The query sees only masks in the tagged fields of ${topic}`)
+    if (!masked.has(topic)) note(`The tagged fields of ${topic} are masked in this query`)
     masked.add(topic)
   }
   return { onProblem: note, onMask }

@@ -153,7 +153,7 @@ function authorizeTermination(query: PersistentQuery, rights: Rights, call: Call
   if (!rights.maySee(query.sink.topic)) {
     throw new ServerError(
       FORBIDDEN,
-      'this would affect a query that you are not authorized to see. `show queries` lists the others',
+      'permission denied: the statement would affect a query that you are not authorized to see. `show queries` lists the others',
     )
   }
   rights.authorizeQuery(query)

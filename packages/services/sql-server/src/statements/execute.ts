@@ -24,7 +24,10 @@ export async function execute(script: string, variables: Map<string, string>, gi
   const statements = await statementsOf(script, variables, given)
   const select = statements.find(({ type }) => type === 'select')
   if (select !== undefined) {
-    throw serverError(new ServerError(40_002, 'send SELECT statements to /query or to /query-stream'), select.text)
+    throw serverError(
+      new ServerError(40_002, 'this endpoint does not run SELECT statements. Send them to /query or /query-stream'),
+      select.text,
+    )
   }
   const entities: Entity[] = []
   let call = given

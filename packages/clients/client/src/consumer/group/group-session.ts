@@ -293,7 +293,12 @@ export class GroupSession implements Assignee {
     const removed = this.#findAssigned(partitions)
     // The remaining time is for the commit and for the application.
     const timedOut = await this.#feed.settle(removed, this.#hasDrained ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
-    if (timedOut) this.#log('warn', 'records are still being processed, and another member will process them again')
+    if (timedOut) {
+      this.#log(
+        'warn',
+        'timed out waiting for processing to finish on revoked partitions; another member will process their records again',
+      )
+    }
     if (this.#settings.autoCommit && !this.#hasAbandonedCommit) {
       await this.#commitProcessed(removed).catch((error: unknown) => this.#logCommitFailure(error))
     }

@@ -118,7 +118,7 @@ it('sends null only for values that the mode tolerates', () => {
   const mode = 'event.converting.failure.handling.mode'
   expect(rowOf({}, ['1', 'NaN'], columns)['pin']).toBeNull()
   expect(rowOf({ [mode]: 'warn' }, ['1', 'x'], columns)['pin']).toBeNull()
-  expect(() => rowOf({}, ['1', 'x'], columns)).toThrow('the column shop.goods.pin: unreadable')
+  expect(() => rowOf({}, ['1', 'x'], columns)).toThrow('cannot convert the column shop.goods.pin: unreadable')
   expect(() => rowOf({ [mode]: 'fail' }, ['1', 'NaN'], columns)).toThrow('NaN')
 })
 

@@ -65,7 +65,7 @@ export function temporalType(
 
 function isoOf(kind: 'date' | 'time' | 'timestamp', us: bigint): string {
   if (kind !== 'time') return kind === 'date' ? isoDate(us) : `${isoDate(us)}T${isoClock(us)}`
-  if (us < 0n || us > DAY_US) throw new DataError('the value is not a time of day. Set another time.precision.mode')
+  if (us < 0n || us > DAY_US) throw new DataError('the value is not a time of day. Set a different time.precision.mode')
   return isoClock(us)
 }
 
@@ -76,6 +76,6 @@ export function integerOf(value: bigint, bits: 32 | 64): number | bigint {
 
 function dateOf(ms: bigint): Date {
   const date = new Date(Number(ms))
-  if (Number.isNaN(date.getTime())) throw new DataError('the time is out of range. Set another time.precision.mode')
+  if (Number.isNaN(date.getTime())) throw new DataError('the time is out of range. Set a different time.precision.mode')
   return date
 }

@@ -93,7 +93,7 @@ export class BulkWriter {
 
   async #read(targets: readonly Operation['target'][]): Promise<v.InferInput<typeof StoredDocument>[]> {
     return await this.#client.request('POST', '/_mget', JSON.stringify({ docs: targets }), (response) => {
-      const { docs } = requireSuccess(response, 'to read existing documents').json(MultiGetResponse)
+      const { docs } = requireSuccess(response, 'read existing documents').json(MultiGetResponse)
       if (docs.length !== targets.length) throw response.invalid('the response does not have one result per document')
       return docs
     })
@@ -135,7 +135,7 @@ export class BulkWriter {
 
 /** Only its own result confirms an operation. */
 function resultsOf(operations: readonly Operation[], response: HttpResponse): ItemResult[] {
-  const { items } = requireSuccess(response, 'documents').json(BulkResponse)
+  const { items } = requireSuccess(response, 'write documents').json(BulkResponse)
   const results = items.flatMap((item) => Object.values(item))
   if (results.length !== operations.length) {
     throw response.invalid(`the response has ${results.length} results for ${operations.length} operations`)

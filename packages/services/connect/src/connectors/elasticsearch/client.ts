@@ -41,7 +41,7 @@ export class SearchClient {
         { url: this.#urls, path, method, headers, body, signal: this.#signal },
         (response) => {
           if (!isTransientStatus(response.status)) return read(response)
-          throw new RetriableError(`${response.host} cannot be used: ${reasonOf(response)}`)
+          throw new RetriableError(`the request to ${response.host} failed: ${reasonOf(response)}`)
         },
       )
     } catch (error) {
@@ -55,7 +55,7 @@ export class SearchClient {
 /** Throws on an error response. */
 export function requireSuccess(response: HttpResponse, purpose: string): HttpResponse {
   if (response.ok) return response
-  throw new Error(`Elasticsearch refused ${purpose}: ${reasonOf(response)}`)
+  throw new Error(`Elasticsearch rejected the request to ${purpose}: ${reasonOf(response)}`)
 }
 
 function reasonOf(response: HttpResponse): string {

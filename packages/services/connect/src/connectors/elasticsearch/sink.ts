@@ -21,7 +21,7 @@ export const elasticsearchSink: Connector = sinkConnector({
   otherSettings: otherSearchSettings,
   validate: (config) =>
     config['external.version.header'] !== null && config['write.method'].toUpperCase() === 'UPSERT'
-      ? { 'external.version.header': 'Needs write.method=INSERT, because updates cannot have external versions' }
+      ? { 'external.version.header': 'Requires write.method=INSERT, because updates cannot have external versions' }
       : {},
   open: async (context): Promise<SinkTask> => {
     const { config, name, signal, logger, reject, hasSecrets } = context
@@ -45,7 +45,7 @@ export const elasticsearchSink: Connector = sinkConnector({
         await client.request('PUT', path, body, (response) => {
           // Another task may have created it meanwhile.
           if (response.text.includes('resource_already_exists')) return
-          requireSuccess(response, `the index for ${topic}`).json(IndexCreated)
+          requireSuccess(response, `create the index for ${topic}`).json(IndexCreated)
         })
       }
       preparedTopics.add(topic)
@@ -65,7 +65,7 @@ export const elasticsearchSink: Connector = sinkConnector({
     const writer = new BulkWriter(client, { ...context, onMalformed })
 
     // Report a wrong address or password at startup, rather than at the first record.
-    await client.request('GET', '/', null, (response) => requireSuccess(response, 'the connection').json(ServerInfo))
+    await client.request('GET', '/', null, (response) => requireSuccess(response, 'connect').json(ServerInfo))
     return {
       write: async (all) => {
         for (let at = 0; at < all.length; at += config['batch.size']) {

@@ -82,7 +82,7 @@ export class Endpoint {
     const { host, status } = response
     // Lambda responds with 200 even if the function threw.
     if ('x-amz-function-error' in response.headers) {
-      throw new RecordRejectedError(`the function at ${host} failed`)
+      throw new RecordRejectedError(`the Lambda function at ${host} failed`)
     }
     if (response.ok) return true
     const message = `${host} responded with ${status}`

@@ -136,7 +136,7 @@ function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
       throw new DataError(`the header ${name} is not a valid CloudEvents attribute: use lower-case letters and digits`)
     }
   }
-  if (!/^[ -~]+$/.test(contentType)) throw new DataError('the header content-type is not a media type')
+  if (!/^[ -~]+$/.test(contentType)) throw new DataError('the header content-type is not a valid media type')
   return { attributes, contentType, data }
 }
 

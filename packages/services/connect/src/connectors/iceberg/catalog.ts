@@ -62,7 +62,7 @@ export class Catalog {
     const warehouse = this.#config['iceberg.catalog.warehouse']
     const query = warehouse === null ? '' : `?warehouse=${encodeURIComponent(warehouse)}`
     const response = await this.#request('GET', `/v1/config${query}`)
-    const body = requireSuccess(response, 'to return its configuration').tryJson(CatalogConfig)
+    const body = requireSuccess(response, 'load its configuration').tryJson(CatalogConfig)
     if (body === undefined) {
       throw new ConfigError('the server is not an Iceberg REST catalog. Check iceberg.catalog.uri')
     }
@@ -77,7 +77,7 @@ export class Catalog {
   /** null if the table does not exist. */
   async load(name: string): Promise<Table | null> {
     const response = await this.#request('GET', await this.#pathOf(name))
-    return response.status === 404 ? null : await this.#table(name, requireSuccess(response, `to load ${name}`))
+    return response.status === 404 ? null : await this.#table(name, requireSuccess(response, `load ${name}`))
   }
 
   /** Also creates the namespace. If another task wins the race, returns that task's table. */
@@ -89,13 +89,13 @@ export class Catalog {
       const response = await this.#request('POST', `${await this.#root()}/namespaces`, { namespace, properties: {} })
       // A user may be allowed to create tables only.
       if (response.status !== 409 && response.status !== 403) {
-        requireSuccess(response, `to create ${namespace.join('.')}`)
+        requireSuccess(response, `create ${namespace.join('.')}`)
       }
     }
     const response = await this.#request('POST', path, { name: levels.at(-1), ...definition })
-    if (response.status !== 409) requireSuccess(response, `to create ${name}`)
+    if (response.status !== 409) requireSuccess(response, `create ${name}`)
     const table = await this.load(name)
-    if (table === null) throw new RetriableError(`the catalog does not show the new table ${name} yet`)
+    if (table === null) throw new RetriableError(`the new table ${name} is not visible in the catalog yet`)
     return table
   }
 
@@ -113,7 +113,7 @@ export class Catalog {
       const now = await this.load(table.name)
       if (now !== null && now['last-sequence-number'] !== table['last-sequence-number']) return false
     }
-    confirmedBody(requireSuccess(response, `a commit to ${table.name}`), TableResponse)
+    confirmedBody(requireSuccess(response, `commit to ${table.name}`), TableResponse)
     return true
   }
 
@@ -168,7 +168,7 @@ export class Catalog {
     const url = this.#config['iceberg.catalog.oauth2-server-uri'] ?? `${this.#uri}/v1/oauth/tokens`
     const headers = { 'content-type': 'application/x-www-form-urlencoded', ...this.#headers }
     const response = await this.#send({ url, method: 'POST', headers, body: body.toString() })
-    const token = requireSuccess(response, 'a token').tryJson(TokenResponse)?.access_token
+    const token = requireSuccess(response, 'issue a token').tryJson(TokenResponse)?.access_token
     if (token === undefined) throw new ConfigError(`${response.host} returned no access token`)
     return token
   }
@@ -178,10 +178,10 @@ export class Catalog {
     const response = await http
       .send({ ...request, signal: this.#signal })
       .catch(({ code, message }: HttpClientError) => {
-        throw new (code === 'INVALID_REQUEST' ? ConfigError : RetriableError)(`the catalog cannot be used: ${message}`)
+        throw new (code === 'INVALID_REQUEST' ? ConfigError : RetriableError)(`the catalog request failed: ${message}`)
       })
     if (!isTransientStatus(response.status)) return response
-    throw new RetriableError(`the catalog at ${response.host} cannot be used: ${reasonOf(response)}`)
+    throw new RetriableError(`the request to the catalog at ${response.host} failed: ${reasonOf(response)}`)
   }
 }
 
@@ -189,7 +189,7 @@ function confirmedBody<T>(response: HttpResponse, schema: ResponseSchema<T>): T 
   try {
     return response.json(schema)
   } catch (error) {
-    throw new RetriableError(`the catalog cannot be used: ${(error as Error).message}`)
+    throw new RetriableError(`the catalog request failed: ${(error as Error).message}`)
   }
 }
 
@@ -198,7 +198,7 @@ function requireSuccess(response: HttpResponse, purpose: string): HttpResponse {
   const isLogin = response.status === 401 || response.status === 403
   const fix = isLogin ? 'token, credential or rest.sigv4-enabled' : 'uri and warehouse'
   const hint = isLogin || response.status === 404 ? `. Check iceberg.catalog.${fix}` : ''
-  throw new ConfigError(`the catalog refused ${purpose}: ${reasonOf(response)}${hint}`)
+  throw new ConfigError(`the catalog rejected the request to ${purpose}: ${reasonOf(response)}${hint}`)
 }
 
 function reasonOf(response: HttpResponse): string {

@@ -155,7 +155,9 @@ export class SchemaDraft {
       const changed = type === column.type ? column : { ...column, type }
       return sample.schema?.optional === true ? this.#makeOptional(changed) : changed
     }
-    if (this.lastId >= MAX_NEW_COLUMNS) throw new DataError(`the table would have over ${MAX_NEW_COLUMNS} columns`)
+    if (this.lastId >= MAX_NEW_COLUMNS) {
+      throw new DataError(`cannot add a column: the table would exceed ${MAX_NEW_COLUMNS} columns`)
+    }
     const isRequired = sample.schema !== null && sample.schema.optional !== true && !this.#options.forcesOptional
     return { id: ++this.lastId, name, required: isRequired && mayBeRequired, type }
   }
@@ -172,7 +174,9 @@ function checkNames(type: Type, prefix: string, names: Set<string>): void {
   for (const column of childrenOf(type)) {
     const name = prefix + column.name
     if (names.has(name)) {
-      throw new DataError(`two columns would have the name ${name}. Rename the field with the dot, with ReplaceField`)
+      throw new DataError(
+        `two columns would have the name ${name}. Use ReplaceField to rename the field that contains a dot`,
+      )
     }
     names.add(name)
     checkNames(column.type, `${name}.`, names)

@@ -158,7 +158,9 @@ const response = v.object({
 /** Reads the response of a catalog. Throws if the sink cannot write this table. */
 export function parseTable(name: string, body: unknown): Table {
   const { success, output, issues } = v.safeParse(response, body, { abortEarly: true })
-  if (!success) throw new Error(`the table ${name} cannot be used: ${v.getDotPath(issues[0])}: ${issues[0].message}`)
+  if (!success) {
+    throw new Error(`table ${name} is unsupported: ${v.getDotPath(issues[0])}: ${issues[0].message}`)
+  }
   const found: Metadata = output.metadata
   const schema = found.schemas.find((candidate) => candidate['schema-id'] === found['current-schema-id'])
   const spec = found['partition-specs'].find((candidate) => candidate['spec-id'] === found['default-spec-id'])?.fields

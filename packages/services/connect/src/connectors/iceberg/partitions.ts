@@ -40,7 +40,9 @@ export function buildPartitionSpec(draft: TableSchema, partitionBy: string): [Ta
   let schema = draft
   const spec = readPartitionBy(partitionBy).map(({ column, transform }, index) => {
     const leaf = leavesOf(schema).find(({ path }) => path.join('.') === column)
-    if (leaf === undefined) throw new ConfigError(`the first records have no partition field ${column}`)
+    if (leaf === undefined) {
+      throw new ConfigError(`cannot create the table: the first records have no partition field ${column}`)
+    }
     if (TEMPORAL_TRANSFORM.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
       schema = withTimestamp(schema, leaf.id)
     } else {

@@ -91,7 +91,7 @@ it('rejects values that are too deep or too wide', async () => {
   await (await lake.task()).write([recordOf(0, deep), recordOf(1, wide), recordOf(2)])
   expect(lake.rejected).toEqual([
     '0: the value is nested more than 32 levels deep',
-    '1: the table would have over 10000 columns',
+    '1: cannot add a column: the table would exceed 10000 columns',
   ])
   expect(lake.orders['last-column-id']).toBe(1)
 })

@@ -67,10 +67,12 @@ export class Storage {
 
   async #withStore<T>(location: string, work: (store: ObjectStore, key: string) => Promise<T>): Promise<T> {
     const [, bucket, key] = /^s3[an]?:\/\/([\w.-]+)\/(.+)$/s.exec(location) ?? []
-    if (bucket === undefined) throw new ConfigError(`the sink writes only tables in S3, not ${location}`)
+    if (bucket === undefined) {
+      throw new ConfigError(`unsupported table location ${location}: the sink writes only tables in S3`)
+    }
     const store = this.#stores.get(bucket) ?? this.#openStore(`s3://${bucket}`, this.#options)
     this.#stores.set(bucket, store)
-    if (this.#stores.size > MAX_BUCKETS) throw new ConfigError(`a table has files in over ${MAX_BUCKETS} buckets`)
+    if (this.#stores.size > MAX_BUCKETS) throw new ConfigError(`a table can span at most ${MAX_BUCKETS} buckets`)
     return await store.then((opened) => work(opened, key!)).catch(throwConnectorError)
   }
 }

@@ -146,7 +146,7 @@ export class TableWriter {
     await this.#load()
     const { endOffset, uncertain } = await findSharedHistory(record, this.#committedPositions, fingerprintAt)
     if (uncertain === null) return endOffset
-    const problem = `${this.#name} has the records of ${uncertain.log} before offset ${uncertain.endOffset}, and ${logKey(record)} may repeat some of them from offset ${record.offset} on`
+    const problem = `table ${this.#name} already contains the records of ${uncertain.log} before offset ${uncertain.endOffset}, and ${logKey(record)} may repeat some of them from offset ${record.offset} on`
     if (config['ottla.diverged.log.behavior'] === 'fail') {
       throw new ConfigError(
         `${problem}. This happens after a restore or a failover. Set ottla.diverged.log.behavior=append to continue. To avoid duplicates, first move the connector's offset to the first record that was produced afterwards`,
@@ -211,7 +211,7 @@ export class TableWriter {
     if (position === undefined || !covers(position, record)) return true
     if (record.timestamp <= position.timestamp) return false
     throw new ConfigError(
-      `${this.#name} has the records of ${source} before offset ${position.offset}, but not the one at ${record.offset}. If the topic was recreated, give the connector a new name, or remove the property ${this.#positionsProperty} of the table`,
+      `cannot append offset ${record.offset} of ${source}: ${this.#name} already has the records before offset ${position.offset}, but not this one. If the topic was recreated, give the connector a new name, or remove the property ${this.#positionsProperty} of the table`,
     )
   }
 

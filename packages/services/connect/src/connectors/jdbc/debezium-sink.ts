@@ -145,7 +145,9 @@ function tableOf(format: string, topic: string, event: Fields | null): string {
   return format.replaceAll(/\$\{(?:topic|source\.(\w+))\}/g, (all, field: string | undefined) => {
     if (field === undefined) return topic.replaceAll('.', '_')
     const value = (event?.['source'] as Fields | undefined)?.[field]
-    if (typeof value !== 'string') throw new DataError(`the record has no string for ${all} in the table name`)
+    if (typeof value !== 'string') {
+      throw new DataError(`cannot resolve ${all} in the table name: the record has no such string field`)
+    }
     return value
   })
 }

@@ -48,7 +48,7 @@ export function withValue(
 function noColumnsMessage(value: unknown, fieldNames: readonly string[]): string {
   const found = Object.keys(fieldsOf(value, 'the value'))
   if (found.includes('schema') && found.includes('payload')) {
-    return 'the value contains its schema. Set value.converter.schemas.enable=true'
+    return 'the value is a schema and payload envelope. Set value.converter.schemas.enable=true'
   }
   return found.length === 0 ? 'the value has no fields' : `the value has none of the fields ${fieldNames.join(', ')}`
 }

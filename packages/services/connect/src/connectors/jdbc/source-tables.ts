@@ -62,7 +62,7 @@ function matchedTables(config: SourceConfig, tables: readonly ListedTable[]): re
     const other = seen.get(table.name)
     if (other !== undefined) {
       throw new ConfigError(
-        `${namesOf(other)[0]} and ${namesOf(table)[0]} would share a topic. Set schema.pattern or table.whitelist`,
+        `tables ${namesOf(other)[0]} and ${namesOf(table)[0]} would share a topic. Set schema.pattern or table.whitelist`,
       )
     }
     seen.set(table.name, table)

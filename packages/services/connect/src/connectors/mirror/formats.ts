@@ -137,7 +137,7 @@ class FieldReader {
   }
 
   #take(size: number): Buffer {
-    if (size < 0 || this.#position + size > this.#bytes.length) throw new RangeError('the record is too short')
+    if (size < 0 || this.#position + size > this.#bytes.length) throw new RangeError('the record is truncated')
     return this.#bytes.subarray(this.#position, (this.#position += size))
   }
 }

@@ -20,7 +20,7 @@ export const mirrorSource: Connector = clusterSource({
     if (props['exactly.once.support'] !== 'required' || isolation === 'read_committed') {
       return await validateClusters(props, config.enabled)
     }
-    return { 'exactly.once.support': 'Set consumer.isolation.level=read_committed, or aborted records are copied' }
+    return { 'exactly.once.support': 'Set consumer.isolation.level=read_committed, or aborted records will be copied' }
   },
   async *plan(context) {
     const { config, clock, signal, maxTasks } = context

@@ -114,7 +114,7 @@ function idOf(
       const isAllowed = config['document.id.strategy.partial.value.projection.type'].toLowerCase() === 'allowlist'
       const fields = [...value].filter(([name]) => names.includes(name) === isAllowed)
       // An empty filter would match any document.
-      if (fields.length === 0) throw new DataError('the value contains none of the id fields')
+      if (fields.length === 0) throw new DataError('the value contains none of the document id fields')
       return new Map(fields)
     }
     default:
@@ -156,7 +156,7 @@ function writeOfEvent(event: BsonDocument): Write | null {
   }: UpdateDescription = Object.fromEntries(updateDescription)
   if (truncatedArrays.length > 0) {
     throw new DataError(
-      'the update has shortened an array. Set change.stream.full.document=updateLookup for the source',
+      'cannot apply an update that truncates an array. Set change.stream.full.document=updateLookup for the source',
     )
   }
   return {

@@ -41,7 +41,7 @@ const withSchema = (create: (schema: Schema, config: S3Config) => FileContent): 
   create: (schema, config) => {
     if (schema !== null) return create(schema, config)
     throw new DataError(
-      'Avro and Parquet need values with a schema. Use AvroConverter, or JsonConverter with schemas.enable=true, or set format.class to JsonFormat',
+      'Avro and Parquet require values with a schema. Use AvroConverter, or JsonConverter with schemas.enable=true, or set format.class to JsonFormat',
     )
   },
 })

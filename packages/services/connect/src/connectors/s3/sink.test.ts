@@ -173,14 +173,12 @@ it('begins a new file of Parquet with each schema', async () => {
     record(0, { a: 1 }, { valueSchema: old }),
     record(1, { a: 2 }, { valueSchema: struct({ a: { type: 'int32' } }) }),
   ])
-  await expect(task.write([record(2, { a: 1.5 }, { valueSchema: old })])).rejects.toThrow(
-    'the value.a is not an integer',
-  )
+  await expect(task.write([record(2, { a: 1.5 }, { valueSchema: old })])).rejects.toThrow('the value.a is not a valid')
   await task.write([record(3, { a: 4, b: 'x' }, { valueSchema: now })])
   const [[name, bytes]] = [...store.files] as [[string, Buffer]]
   expect(name).toBe('orders/partition=3/orders+3+0000000000.parquet')
   expect(await parquetReadObjects({ file: new Uint8Array(bytes).buffer })).toEqual([{ a: 1 }, { a: 2 }])
-  await expect(task.write([record(4, { a: 1 })])).rejects.toThrow('need values with a schema')
+  await expect(task.write([record(4, { a: 1 })])).rejects.toThrow('require values with a schema')
 })
 
 it('names the setting that is wrong', async () => {

@@ -48,7 +48,7 @@ async function putIfAbsent(store: ObjectStore, key: string, bytes: Buffer, ifAbs
   }
   const after = await read(store, key)
   if (typeof after !== 'string') return after
-  if (after === 'missing') throw new RetriableError(`another client is writing ${key}`)
+  if (after === 'missing') throw new RetriableError(`cannot upload ${key}: another client is writing it`)
   throw new ConfigError(
     `${key} already exists, and the connector is not permitted to read it for comparison. Grant s3:GetObject`,
   )

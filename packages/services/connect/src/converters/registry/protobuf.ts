@@ -39,7 +39,7 @@ const parsedOf = ({ schema }: KnownSchema): ParsedProto => (schema as ProtobufSc
 function protoOf(schema: Schema, nulls: Nulls): { text: string; name: string } {
   if (schema.type !== 'array' && schema.type !== 'map') return withDataErrors(() => toProtobufSchema(schema, { nulls }))
   throw new DataError(
-    `Protobuf has no message for the type ${schema.type}. Wrap it in a struct with the HoistField transformation`,
+    `cannot write a value of type ${schema.type} as a Protobuf message. Wrap it in a struct with the HoistField transformation`,
   )
 }
 

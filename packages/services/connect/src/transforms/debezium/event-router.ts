@@ -66,7 +66,7 @@ class EventRouter {
   #onUpdate(topic: string): void {
     const behavior = this.#config['table.op.invalid.behavior']
     if (behavior === 'fatal') {
-      throw new DataError('a row of the outbox table was updated. See table.op.invalid.behavior')
+      throw new DataError('unexpected update to a row of the outbox table. See table.op.invalid.behavior')
     }
     this.#logger.log(behavior as 'warn' | 'error', 'skipped an update to an outbox table', { topic })
   }

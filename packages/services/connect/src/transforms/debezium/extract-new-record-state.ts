@@ -129,7 +129,7 @@ function deletionsOf(values: Config<typeof config>): { mode: string; keepsTombst
 function topicOf(row: Fields, field: string): string | null {
   const topic = row[field]
   if (topic === null || typeof topic === 'string') return topic
-  throw new DataError(`route.by.field: the row requires a string in ${field}`)
+  throw new DataError(`route.by.field: the field ${field} must contain a string`)
 }
 
 /** An unqualified name refers to a top-level envelope field, or else to a field of `source`. */

@@ -66,7 +66,7 @@ function router(config: Config<ReturnType<typeof configOf>>): Transform {
   })
   const keyOf = ({ schema, value }: Data, from: string, to: string): Data => {
     if (value === null) return NOTHING
-    if (schema?.type !== 'struct') throw new DataError('the router requires a key that is a struct with a schema')
+    if (schema?.type !== 'struct') throw new DataError('ByLogicalTableRouter requires a struct key with a schema')
     const more = isUnique ? { [field]: tableOf(from) ?? from } : {}
     return { schema: keySchema(schema, to), value: { ...fieldsOf(value, 'the router'), ...more } }
   }

@@ -113,7 +113,7 @@ export class MySqlCatalog {
         if (body?.kind === 'format') return body.fileId
       }
     }
-    throw new RetriableError(`the server did not send the start of ${file}`)
+    throw new RetriableError(`the server did not send the start of binary log ${file}`)
   }
 
   async #changedAfter(position: MySqlPosition): Promise<ReadonlyMap<string, TableId>> {

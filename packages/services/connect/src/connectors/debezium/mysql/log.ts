@@ -95,7 +95,7 @@ export class MySqlLog {
         return true
       }
       if (!resumesByGtid(this.#tables.catalog.server, current)) {
-        throw new RetriableError(`${current.file} was replaced while the connector was connecting`)
+        throw new RetriableError(`binary log ${current.file} was replaced while the connector was connecting`)
       }
     }
     // After a failover, this repeats the interrupted transaction, which a replica may split into different events.
@@ -158,7 +158,7 @@ export class MySqlLog {
 
   #onRows(event: BinlogEvent, { kind, table: id, changes }: RowsEvent): readonly StreamItem[] {
     const table = this.#tablesById.get(id)
-    if (table === undefined) throw new Error('the binary log has a row event for an unknown table')
+    if (table === undefined) throw new Error('the binary log contains a row event for an unknown table')
     if (table === null) return []
     return this.#emitUnsent(event, changes, ({ before, after }, origin, checkpoint) => {
       const source = this.#tables.source(table.layout.name, origin)

@@ -22,12 +22,12 @@ export async function inspectServer(database: Pick<MySql, 'query'>): Promise<Ser
   const { version = '', log_bin: log, binlog_format: format, binlog_row_image: image } = settings
   if (log !== 'ON' || format !== 'ROW' || image !== 'FULL') {
     throw new ConfigError(
-      'the server does not log full row images. It needs the settings log_bin, binlog_format=ROW and binlog_row_image=FULL',
+      'the server does not log full row images. Enable log_bin, and set binlog_format=ROW and binlog_row_image=FULL',
     )
   }
   if ((settings['binlog_row_value_options'] ?? '') !== '' || settings['binlog_transaction_compression'] === 'ON') {
     throw new ConfigError(
-      "the connector cannot read this log. The server requires binlog_row_value_options='' and binlog_transaction_compression=OFF",
+      "the connector cannot read the binary log. The server requires binlog_row_value_options='' and binlog_transaction_compression=OFF",
     )
   }
   if (settings['binlog_alter_two_phase'] === 'ON') {

@@ -159,7 +159,7 @@ function timeType(type: 'date' | 'time' | 'datetime', digits: number, modes: MyS
 function clockUs(text: string, isTimeOfDay: boolean): bigint {
   const us = text.startsWith('-') ? -timeUs(text.slice(1)) : timeUs(text)
   if (isTimeOfDay && (us < 0n || us > DAY_US)) {
-    throw new DataError('the value is not a time of day. Set another time.precision.mode')
+    throw new DataError('the value is not a time of day. Set a different time.precision.mode')
   }
   return us
 }

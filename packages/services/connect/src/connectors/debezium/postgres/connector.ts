@@ -139,7 +139,7 @@ class Capture {
     // Within one cluster, a slot is ahead only if it has skipped changes of other tables.
     if (!this.#isForeignOffset || this.#context.props['offset.mismatch.strategy'] !== undefined) return null
     if (!(await isSlotAhead(connection, this.#config, this.#position.commit))) return null
-    return `the offset was restored or mirrored from another Kafka cluster, and the slot ${slot} has moved past it, so changes may be missing. offset.mismatch.strategy=trust_greater_lsn accepts that`
+    return `the offset was restored or mirrored from another Kafka cluster, and the slot ${slot} has moved past it, so changes may be missing. To continue anyway, set offset.mismatch.strategy=trust_greater_lsn`
   }
 
   async *#changes(

@@ -57,7 +57,7 @@ const DROP_SLOT_SQL =
 /** The server needs a moment to release the slot of a closed connection. */
 export async function dropSlot(connection: PostgresConnection, config: PostgresConfig): Promise<void> {
   for (let tries = 0; (await slotState(connection, config)) !== 'missing'; tries++) {
-    if (tries === 100) throw new Error(`the slot ${config['slot.name']} is in use, and cannot be dropped`)
+    if (tries === 100) throw new Error(`cannot drop replication slot ${config['slot.name']}: it is in use`)
     if ((await connection.query(DROP_SLOT_SQL, [config['slot.name']])).length === 0) await pause(50)
   }
 }

@@ -165,7 +165,7 @@ function toInteger({ type }: Schema, value: unknown, path: string): bigint | num
   const isWhole = typeof value === 'bigint' || Number.isInteger(value)
   const integer = isWhole ? BigInt(value as number | bigint) : null
   if (integer === null || BigInt.asIntN(bits, integer) !== integer) {
-    throw new DataError(`${path} is not an integer of the type ${type}`)
+    throw new DataError(`${path} is not a valid ${type}`)
   }
   return type === 'int64' ? integer : Number(integer)
 }

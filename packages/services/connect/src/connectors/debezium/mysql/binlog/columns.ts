@@ -165,7 +165,7 @@ function charsetReader([defaultId, ...pairs]: number[], all: readonly number[], 
     const exception = pairs.findIndex((pair, index) => index % 2 === 0 && pair === ordinal)
     const id = all[ordinal] ?? (exception < 0 ? defaultId : pairs[exception + 1])
     const charset = charsets.get(id ?? -1)
-    if (charset === undefined) throw new DataError(`the binary log has the unknown collation ${id}`)
+    if (charset === undefined) throw new DataError(`unknown collation ${id} in the binary log`)
     return charset
   }
 }

@@ -168,7 +168,7 @@ export class BinlogReader {
     cursor.skip(2)
     if (form === 'extra') cursor.skip(cursor.uint(2) - 2)
     const formats = this.#formats.get(table)
-    if (formats === undefined) throw new Error('the binary log has a row event for an unknown table')
+    if (formats === undefined) throw new Error('the binary log contains a row event for an unknown table')
     if (formats === null) return { kind, table, changes: [] }
     const mask = Math.ceil(cursor.length() / 8)
     const present = cursor.bytes(mask)

@@ -55,7 +55,7 @@ function textOf(type: number, bytes: Buffer, opaque: OpaqueFormatter): string {
       return opaque(bytes[0]!, data) ?? `"${data.toString('base64')}"`
     }
     default:
-      throw new DataError(`the binary log has JSON with the unknown type ${type}`)
+      throw new DataError(`unknown JSON type ${type} in the binary log`)
   }
 }
 

@@ -126,7 +126,7 @@ export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): s
       return Buffer.from(binaryJsonText(cursor.bytes(cursor.uint(meta)), formatOpaque)).toString('latin1')
     default:
       throw new DataError(
-        `the binary log has a column of the type ${type}, which this connector cannot read: a compressed column, or a time in the format of MySQL 5.5`,
+        `unsupported column type ${type} in the binary log: the column is compressed, or uses the MySQL 5.5 time format`,
       )
   }
 }
