@@ -28,8 +28,9 @@ function findFiles(root: string, workspace: string, patterns: readonly string[])
 }
 
 export function areaRun(root: string, name: string): Run {
-  if (!Object.hasOwn(AREAS, name))
+  if (!Object.hasOwn(AREAS, name)) {
     throw new Error(`area ${name} not found. Choose from ${Object.keys(AREAS).join(', ')}`)
+  }
   const { workspace, folders = ['.'], tests, minScores = {}, reusesProcess = false } = AREAS[name]!
   const { total = null, ...parts } = minScores
   const findModules = (patterns: string[]): string[] => findFiles(root, workspace, patterns).filter(isProductionModule)

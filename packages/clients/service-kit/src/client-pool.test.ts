@@ -86,3 +86,16 @@ it("callers keep the registry's trust store, but not the service's client certif
     tls: { ca: 'a' },
   })
 })
+
+it('ends a login whose credentials the cluster no longer accepts', async () => {
+  const { serviceOptions } = await startCluster({ config: SECURED })
+  const clock = new SimClock()
+  const pool = new ClientPool({ ...serviceOptions, clock })
+  onTestFinished(() => pool.close())
+  const credentials = { name: 'bob', password: 'secret' }
+  const caller = (await pool.acquire(credentials, ''))!
+  // To the pool, this looks like a password change in the cluster.
+  credentials.password = 'outdated'
+  await clock.runFor(pool.revalidationIntervalMs)
+  await expect.poll(() => caller.endReason, { timeout: 30_000 }).toMatchObject({ status: 401 })
+})

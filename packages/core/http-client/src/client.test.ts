@@ -5,6 +5,7 @@ import { inspect } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { HttpClient } from './client.ts'
+import { connectRegistry } from './registry.ts'
 
 async function serve(listener: RequestListener = (_, response) => response.end('ok')) {
   const requests: string[] = []
@@ -147,4 +148,16 @@ it('does not stream the body of an error response', async () => {
   await expect(
     new HttpClient({ timeoutMs: null }).stream({ url }, ({ text }) => new Error(text)).next(),
   ).rejects.toThrow('denied')
+})
+
+it('repeats a write on the next server if the first one refused the connection', async () => {
+  const url = ['http://127.0.0.1:2', (await serve()).url]
+  expect((await new HttpClient({ timeoutMs: null }).send({ url, method: 'POST' })).text).toBe('ok')
+})
+
+it("skips a registry's login page, and authenticates at the next server", async () => {
+  const login = await serve((_, response) => response.end('<html>'))
+  const echo = await serve(({ headers }, response) => response.end(headers.authorization))
+  const registry = connectRegistry({ url: `${login.url},${echo.url}`, authentication: { token: 'secret' } })
+  expect(await registry.request('GET', '/subjects')).toEqual({ status: 200, body: 'Bearer secret' })
 })

@@ -1,7 +1,9 @@
+import { DiskError } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { DEFAULT_CLEANER_SETTINGS } from '../cleaner/log-cleaner.ts'
 import { Throttler } from '../cleaner/throttler.ts'
+import type { RemoteLog } from '../remote/remote-log.ts'
 import { batch, CLIENT, config, makeWorld, openLog, readValues } from '../testkit.test-support.ts'
 
 const NO_TIMESTAMP = -1
@@ -83,4 +85,69 @@ describe('retention', () => {
     expect(await deleting).toBe(ErrorCode.OFFSET_OUT_OF_RANGE)
     expect(await readValues(log)).toEqual(['a'])
   })
+})
+
+/** Three expired segments with one record each. */
+async function expiredLog(remoteStorage: boolean, highWatermark = 3) {
+  const world = makeWorld()
+  const log = await openLog(world, { config: config({ remoteStorage, localRetentionMs: 1000, retentionMs: -1 }) })
+  for (const value of ['a', 'b', 'c']) {
+    log.roll()
+    log.append(batch([value], {}, 0), CLIENT)
+  }
+  await world.clock.drive(log.flush())
+  log.updateHighWatermark(highWatermark)
+  return { log, clock: world.clock }
+}
+
+it.each([null, 0, 1, 2])('local retention deletes only what the object store has up to offset %s', async (uploaded) => {
+  const { log, clock } = await expiredLog(true)
+  const remote: Partial<RemoteLog> = { verifiedEnd: () => uploaded! }
+  if (uploaded !== null) log.remote = remote as RemoteLog
+  await clock.drive(log.deleteOldSegments())
+  expect([log.logStartOffset, log.localStartOffset]).toEqual([0, uploaded ?? 0])
+  // The expired active segment is rolled for its upload once all others are uploaded.
+  expect(log.segmentCount).toBe(uploaded ? 2 : 3)
+})
+
+it.each([
+  [-2, ErrorCode.OFFSET_OUT_OF_RANGE, 0],
+  [-1, ErrorCode.NONE, 2],
+  [1, ErrorCode.NONE, 1],
+  [3, ErrorCode.OFFSET_OUT_OF_RANGE, 0],
+])('DeleteRecords to offset %i deletes only committed records', async (offset, errorCode, logStartOffset) => {
+  const { log, clock } = await expiredLog(false, 2)
+  expect([await clock.drive(log.deleteRecordsTo(offset)), log.logStartOffset]).toEqual([errorCode, logStartOffset])
+})
+
+it('a snapshot deletes only committed records, and a closed log none', async () => {
+  const { log, clock } = await expiredLog(false, 1)
+  await clock.drive(log.deleteSegmentsBelow(2))
+  expect(await readValues(log)).toEqual(['b', 'c'])
+  await clock.drive(log.close())
+  expect(await log.deleteRecordsTo(1)).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
+})
+
+it('does not apply local retention to a log whose tiered storage was disabled meanwhile', async () => {
+  const { log, clock } = await expiredLog(true)
+  const remote: Partial<RemoteLog> = { verifiedEnd: () => 2 }
+  log.remote = remote as RemoteLog
+  const deleting = log.deleteOldSegments()
+  log.updateConfig({ ...log.config, remoteStorage: false })
+  expect(await clock.drive(deleting)).toBe(0)
+})
+
+it.each(['ENOSPC', 'EIO'])('confirms DeleteRecords only once the log start is durable, after %s', async (code) => {
+  const world = makeWorld()
+  const persistLogStart = vi.fn(async () => {})
+  const log = await openLog(world, { persistLogStart })
+  log.append(batch(['a', 'b']), CLIENT)
+  await world.clock.drive(log.flush())
+  log.updateHighWatermark(2)
+  persistLogStart.mockRejectedValue(new DiskError('write', 'checkpoint', code))
+  for (let attempt = 0; attempt < 2; attempt++) {
+    expect(await world.clock.drive(log.deleteRecordsTo(1))).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
+  }
+  persistLogStart.mockResolvedValue()
+  expect(await world.clock.drive(log.deleteRecordsTo(1))).toBe(ErrorCode.NONE)
 })

@@ -1,7 +1,15 @@
 import { randomUuid, sleep } from '@ottla/base'
 import { describe, expect, it, vi } from 'vitest'
 import type { PartitionLog } from '../partition-log.ts'
-import { batch, CLIENT, formatLogDirs, makeWorld, readValues, startLogManager } from '../testkit.test-support.ts'
+import {
+  batch,
+  CLIENT,
+  formatLogDirs,
+  makeWorld,
+  openLog,
+  readValues,
+  startLogManager,
+} from '../testkit.test-support.ts'
 import type { LogConfig } from '../types.ts'
 
 const paths = ['/a', '/b']
@@ -112,4 +120,27 @@ describe('a truncation', () => {
     await expect(t.clock.drive(truncate(t.log))).rejects.toThrow('EIO')
     expect(await t.valuesAfterPowerLoss()).toEqual(['a', 'b', 'c'])
   })
+})
+
+it('withdraws finished segments before it truncates them, or recovery would report them as lost', async () => {
+  const world = makeWorld()
+  const withdrawn: number[][] = []
+  const log = await openLog(world, { withdrawSegments: async (from, to) => void withdrawn.push([from, to]) })
+  log.append(batch(['a']), CLIENT)
+  log.append(batch(['b']), CLIENT)
+  log.roll()
+  await world.clock.drive(log.flush())
+  await world.clock.drive(log.truncateTo(1))
+  expect(withdrawn).toEqual([[0, Infinity]])
+})
+
+it('takes only the earlier leader epochs from the remote history when a tiered log restarts', async () => {
+  const world = makeWorld()
+  const log = await openLog(world, { isTiered: true })
+  const epochs = [
+    { epoch: 3, startOffset: 0 },
+    { epoch: 4, startOffset: 10 },
+  ]
+  await world.clock.drive(log.truncateFullyAndStartAt(10, { logStartOffset: 0, epochs, producers: [] }))
+  expect(world.sim.peek('/logs/t-0/leader-epoch-checkpoint')?.toString()).toBe('0\n1\n3 0\n')
 })

@@ -34,7 +34,7 @@ async function setUp(exactlyOnce: 'enabled' | 'disabled') {
     faults,
     run: (isCurrent = true) =>
       runSource(host, source as SourceConnector, { ...task, isCurrent: async () => isCurrent } as Task),
-    async progress() {
+    progress: async () => {
       await host.offsets.catchUp()
       return [host.offsets.offset('c', {}), acknowledge.mock.calls.length]
     },

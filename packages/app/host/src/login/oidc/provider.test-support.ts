@@ -36,7 +36,7 @@ export async function startProvider(): Promise<TestProvider> {
     if (path === '/keys') return { keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'key', alg: 'RS256' }] }
     if (path === '/revocation') provider.revoked.push(form.get('token'))
     if (path !== '/token') {
-      const endpoints = ['authorization', 'token', 'revocation'].map((name) => [
+      const endpoints = ['authorization', 'token', 'revocation'].map((name): [string, string] => [
         `${name}_endpoint`,
         `${issuer}/${name}`,
       ])
