@@ -13,7 +13,13 @@ const PARTLY_LONG = globSync(TEST_FILES, { cwd: import.meta.dirname })
 export default defineConfig({
   test: {
     globalSetup: ['tools/test-setup.mjs'],
-    setupFiles: ['tools/test-buffers.ts', 'tools/test-logs.ts', 'tools/test-signals.ts', 'tools/test-waits.ts'],
+    setupFiles: [
+      'tools/test-buffers.ts',
+      'tools/test-logs.ts',
+      'tools/test-signals.ts',
+      'tools/test-threads.ts',
+      'tools/test-waits.ts',
+    ],
     silent: 'passed-only',
     // A hang guard, at least ten times what the slowest test expects; never an assertion about speed.
     testTimeout: 180_000,
