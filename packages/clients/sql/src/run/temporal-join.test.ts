@@ -105,7 +105,7 @@ it('gives a push query every table update that was written before the record', a
 
 it('lets the idle stream of a push query resume before table versions expire', async () => {
   const { clock, script, order, setPrice } = await setUp()
-  await script.run("set 'ottla.idle.timeout.ms' = '30000'")
+  await script.run("set 'ottla.idle.timeout.ms' = '15000'")
   const outcome = await script.execute(parse(`${JOIN} limit 1`))
   if (outcome.type !== 'query') throw new Error('expected a query')
   const rows: unknown[] = []
@@ -113,6 +113,7 @@ it('lets the idle stream of a push query resume before table versions expire', a
     { add: async (added) => void rows.push(...added), caughtUp: async () => {} },
     AbortSignal.timeout(20_000),
   )
+  // The query counts its periodic checks, which lag behind the clock, so go well past the timeout.
   await clock.runFor(35_000)
   for (const day of [1, 2, 3]) await setPrice('a', day, day * 86_400_000)
   await clock.runFor(5000)
