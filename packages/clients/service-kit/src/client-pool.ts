@@ -172,7 +172,7 @@ export class ClientPool {
     if (lease.caller.credentials === null) return
     lease.expiry?.cancel()
     lease.expiry = after(LOGIN_LEASE_MS, () =>
-      this.#remove(key, new HttpError(503, 'No broker has confirmed these credentials for a minute. Try again')),
+      this.#remove(key, new HttpError(503, 'Could not reauthenticate with any broker for a minute. Try again')),
     )
   }
 

@@ -171,6 +171,8 @@ function iamLogin(jaas: PropertyReader, { brokers, tls, loginPolicy, mskSigner }
     throw invalid("MSK IAM requires the option `mskSigner: () => import('aws-msk-iam-sasl-signer-js')`")
   }
   const region = MSK_HOST.exec(brokers[0] ?? '')?.[1] ?? awsRegionFromEnvironment()
-  if (region === undefined) throw invalid('MSK IAM requires a region, and bootstrap.servers names none: set AWS_REGION')
+  if (region === undefined) {
+    throw invalid('cannot determine the AWS region for MSK IAM from bootstrap.servers: set AWS_REGION')
+  }
   return mskIam({ signer: mskSigner, region, profile, roleArn, roleSessionName: jaas.take('awsRoleSessionName') })
 }

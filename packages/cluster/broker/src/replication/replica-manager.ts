@@ -255,7 +255,7 @@ export class ReplicaManager {
       const found = logs.get(topic, index)
       if (found !== null && (found.topicId === null || found.topicId === topicId)) return found
       if (found !== null) {
-        logger.log('warn', 'set aside a directory that belongs to an earlier topic with the same name', {
+        logger.log('warn', 'topic id mismatch: marking the partition directory as stray', {
           topic,
           partition: index,
           found: found.topicId,

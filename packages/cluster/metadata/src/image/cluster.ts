@@ -260,7 +260,7 @@ export class ClusterDelta {
     const broker = this.broker(id)
     if (broker === null) throw new Error(`a record changes broker ${id}, which is not registered`)
     if (broker.epoch !== epoch) {
-      throw new Error(`a record changes broker ${id} at epoch ${epoch}, but it is registered at ${broker.epoch}`)
+      throw new Error(`broker ${id} is registered with epoch ${broker.epoch}, not ${epoch}`)
     }
     return broker
   }

@@ -45,7 +45,7 @@ function checkStaticVoters(
   if (staticVoters.length === 0) {
     if (!knowsNoOtherController(options)) return
     throw new NotFormattedError(
-      `${dir} names no voters, and controller.quorum.bootstrap.servers names no other controller. List the other controllers there. Only if this node is the whole cluster, format the directory with --standalone`,
+      `no voters found in ${dir}. Add the other controllers to controller.quorum.bootstrap.servers. For a single-node cluster only, format the directory with --standalone`,
     )
   }
   const before = quorumState?.version === 0 ? quorumState.currentVoters : []

@@ -37,7 +37,7 @@ export function planKeys(
   if (omitted.length > 0) {
     const generations = [...new Set(omitted.map(({ spans }) => String(spans.at(-1)!.last)))]
     warn(
-      `this restore omits ${describeKeys(omitted)}, deleted in the source, in conflict with another key of the same name, or wrapped by such a key. The affected fields fail to decrypt or read as erased. To read them, restore into another cluster with --key-generation ${formatNames(generations)}`,
+      `this restore omits ${describeKeys(omitted)}. Each was deleted in the source, conflicts with another key of the same name, or is wrapped by such a key. The affected fields fail to decrypt or read as erased. To read them, restore into another cluster with --key-generation ${formatNames(generations)}`,
     )
   }
   // An erasure leaves no tombstone for a key that the source had already lost.

@@ -126,7 +126,7 @@ function valuesOf(body: Body, size: number): ValueRequest[] {
   const maxCopies = Math.floor(
     Math.min(MAX_BYTES / sizeOfCopy, MAX_RECORDS / values.length, MAX_HEADERS_AND_PLACEHOLDERS / parts),
   )
-  if (maxCopies === 0) throw invalid('the key and the headers are too large for this many lines')
+  if (maxCopies === 0) throw invalid('the records exceed the size limit, because each repeats the key and headers')
   if (copies > maxCopies) {
     throw invalid(`${values.length > 1 ? 'these lines' : 'a record of this size'} can have at most ${maxCopies} copies`)
   }

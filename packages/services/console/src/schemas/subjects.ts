@@ -153,7 +153,7 @@ export class Subjects {
     reader: SchemaVersion,
     writer: SchemaVersion,
   ): Promise<readonly SchemaProblem[]> {
-    if (reader.type !== writer.type) return [problemOf(`${reader.type} cannot read ${writer.type}`)]
+    if (reader.type !== writer.type) return [problemOf(`schema type ${reader.type} cannot read ${writer.type} data`)]
     const parsed = async ({ version }: SchemaVersion) => (await this.#registry.byVersion(subject, version)).schema
     const [readerSchema, writerSchema] = [await parsed(reader), await parsed(writer)]
     return await this.#cpu.run(() => readerSchema.problemsReading(writerSchema))

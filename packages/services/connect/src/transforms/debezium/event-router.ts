@@ -59,7 +59,7 @@ class EventRouter {
     // An application may delete its events, or truncate the table.
     if (op === 'u' || op === 'd' || op === 't') return null
     const schema = fieldOf(change.schema, 'after')?.schema
-    if (schema === undefined) throw new DataError('the change event contains no row')
+    if (schema === undefined) throw new DataError('EventRouter requires a change event with an `after` field')
     return { ...record, ...this.#event(record, schema, fieldsOf(after, 'an outbox event'), change.value['ts_ms']) }
   }
 

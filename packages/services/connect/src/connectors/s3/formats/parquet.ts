@@ -44,7 +44,7 @@ const TYPES: Readonly<Record<string, Type>> = {
 
 export function parquetFile(schema: Schema, codec: string): FileContent {
   if (schema.type !== 'struct' || schema.fields!.length === 0) {
-    throw new DataError('the record value must be a struct or a map to be written as Parquet')
+    throw new DataError('cannot write Parquet: the value must be a struct with at least one field')
   }
   const columns = schema.fields!.map(({ name }) => ({ name, data: [] as unknown[] }))
   return {
