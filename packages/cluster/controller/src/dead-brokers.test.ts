@@ -66,3 +66,11 @@ describe('a broker whose process has ended', () => {
     expect([1, 2, 3, 4].filter((id) => host.shard.state.isActive(id))).toEqual([1, 4])
   })
 })
+
+it('survives the session timeout and the death of a broker that was unregistered', async () => {
+  const host = await partitionOn([2, 1, 3])
+  const epoch = epochOf(host, 2)
+  host.run(() => host.shard.unregisterBroker({ brokerId: 2, unknownTags: null }))
+  expect(host.shard.fenceDeadBroker(2, epoch).records).toEqual([])
+  expect(() => host.advance(9000)).not.toThrow()
+})

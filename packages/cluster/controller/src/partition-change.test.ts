@@ -134,3 +134,26 @@ describe('nextPartitionChange', () => {
     })
   })
 })
+
+it.for<[string, Partial<PartitionRegistration>, number | undefined]>([
+  ['if no replica is eligible', {}, 1],
+  ['only after the eligible replicas', { elr: [2] }, undefined],
+  ['only after the ISR', { isr: [2] }, undefined],
+  ['only if it is unambiguous', { lastKnownElr: [1, 2] }, undefined],
+])('elects the last known leader, which may have lost records, %s', ([, state, leader]) => {
+  expect(next(partition({ leader: -1, isr: [], lastKnownElr: [1], ...state }), [1])?.leader).toBe(leader)
+})
+
+it.for<[string, Partial<PartitionRegistration>, Partial<PartitionChangeRequest>]>([
+  ['the ISR is large enough to commit', { isr: [1] }, { targetIsr: [1, 2] }],
+  ['a single leader can commit', { leader: -1, isr: [], elr: [1, 3] }, { minIsr: 1 }],
+  ['an unclean election', { leader: -1, isr: [] }, { election: 'unclean' }],
+  ['its unclean shutdown', { isr: [1] }, { uncleanShutdownReplicas: [3] }],
+  ['its removal', { isr: [1] }, { targetReplicas: [1, 2] }],
+])('a replica is no longer eligible after %s', ([, state, request]) => {
+  expect(next(partition({ elr: [3], ...state }), [1, 2], request)?.eligibleLeaderReplicas).toEqual([])
+})
+
+it('does not undo an election when it bumps the leader epoch for an old metadata.version', () => {
+  expect(next(partition(), [2, 3], { targetIsr: [2, 3], metadataVersion: 11, elrEnabled: false })?.leader).toBe(2)
+})

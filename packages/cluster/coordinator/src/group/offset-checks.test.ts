@@ -136,3 +136,19 @@ function commitInOpenTransaction({ shard, log, now }: ShardWorld): void {
   shard.timeline.advance(log.length)
   shard.replay(log.length, records[0]!, PRODUCER)
 }
+
+it.for([
+  ['consumer', joinConsumer, beat],
+  ['streams', joinStreams, beatStreams],
+] as const)(
+  'an empty %s group accepts the commit of an administrator, but not of a former member',
+  ([, join, send]) => {
+    const world = newWorld()
+    const { memberEpoch } = join(world)
+    send(world, { memberId: 'a', memberEpoch: -1 })
+    const errors = [commitRequest('', -1), commitRequest('a', memberEpoch)].map((request) =>
+      errorOf(world.shard.commitOffsets(request, 9, world.now).reply),
+    )
+    expect(errors).toEqual([NONE, UNKNOWN_MEMBER_ID])
+  },
+)
