@@ -26,6 +26,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
   acls: {
     workspace: 'cluster/controller',
     folders: ['acls'],
+    tests: ['acls/*.test.ts', '{request-checks,handlers/authorization}.test.ts'],
     minScores: { '{acls/standard-authorizer,../../../core/protocol/src/acl-index}.ts': 89 },
   },
   replication: {
@@ -57,7 +58,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     workspace: 'cluster/log',
     folders: ['retention'],
     tests: ['storage.test.ts', 'retention/*.test.ts'],
-    minScores: { 'retention/retention.ts': 92 },
+    minScores: { total: 60, 'retention/retention.ts': 92 },
     reusesProcess: true,
   },
   tiering: {
@@ -77,7 +78,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
   sasl: {
     workspace: 'cluster/dispatch',
     folders: ['sasl'],
-    minScores: { 'sasl/{oauthbearer,plain,scram,session}.ts': 83 },
+    minScores: { total: 93 },
     reusesProcess: true,
   },
   'broker-security': { workspace: 'cluster/server', folders: ['security'] },
@@ -88,10 +89,11 @@ export const AREAS: Readonly<Record<string, Area>> = {
       '{auth/{authenticator,credentials,sender,session-store},quota,../../../clients/service-kit/src/peer-authenticator}.ts': 77,
     },
   },
-  'http-client': { workspace: 'core/http-client' },
+  'http-client': { workspace: 'core/http-client', minScores: { total: 51 } },
   'single-sign-on': {
     workspace: 'app/host',
     folders: ['login/oidc', 'console'],
+    minScores: { total: 48 },
     reusesProcess: true,
   },
   watermarks: { workspace: 'clients/streams', folders: ['watermarks'] },

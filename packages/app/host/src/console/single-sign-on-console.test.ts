@@ -48,8 +48,8 @@ async function setUp() {
     fallback: () => service.app,
   })
   onTestFinished(() => service.close().then(() => server.close()))
-  const get = (path: string, cookie = '') =>
-    fetch(`http://127.0.0.1:${server.address.port}${path}`, { headers: { cookie }, redirect: 'manual' })
+  const get = (path: string, cookie = '', headers = {}) =>
+    fetch(`http://127.0.0.1:${server.address.port}${path}`, { headers: { cookie, ...headers }, redirect: 'manual' })
   const logIn = async (otherCookie?: string): Promise<Response> => {
     const started = await get(START_PATH)
     const query = redirectQuery(started)
@@ -84,4 +84,10 @@ it('opens no session for the callback of another browser, or for a token that th
   const rejected = await logIn()
   expect([redirectQuery(rejected).get('login_error'), provider.revoked]).toEqual(['token', ['refresh']])
   expect((await get('/api/topics', cookiesOf(rejected))).status).toBe(401)
+})
+
+it('accepts no bearer token in a header, even a valid one', async () => {
+  const { provider, get } = await setUp()
+  const tokens = (await (await fetch(`${provider.settings.issuer}/token`)).json()) as { access_token: string }
+  expect((await get('/api/topics', '', { authorization: `Bearer ${tokens.access_token}` })).status).toBe(401)
 })

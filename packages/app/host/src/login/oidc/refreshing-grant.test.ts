@@ -51,3 +51,9 @@ it('revokes the token of a refresh that was in flight at the logout', async () =
   expect(issuer.revoke).toHaveBeenCalledExactlyOnceWith('refresh-2')
   expect(await grant.accessToken()).toBeNull()
 })
+
+it('ends before its access token if the provider has revoked it', async () => {
+  const { issuer, tokensAfter } = setUp()
+  issuer.refresh.mockResolvedValue('ended')
+  expect(await tokensAfter(50_000)).toEqual([null])
+})
